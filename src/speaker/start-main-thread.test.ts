@@ -256,7 +256,7 @@ const PLAIN = { BELLWETHER_CONNECTION_FILTER: '', BELLWETHER_CONNECTION_FORWARDI
 
 test('speaker/main-thread: without connection forwarding, a stall has an event with remedies', async (t) => {
   const speaker = new Speaker()
-  await speaker.start(t, PLAIN)
+  await speaker.start(t, { ...PLAIN, BELLWETHER_FAILURE_DETECTION: 'steady' })
   await speaker.stallOther()
   assert.deepEqual(await speaker.events('NodeStalled'), [], 'no address can have moved')
   await speaker.serve('mail', {}, 'w2')

@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url'
 import { startGatewayRouter } from '../support/lab/network/gateway-router.ts'
 import { Lab } from '../support/lab/lab.ts'
-import { allStable, install, poolYaml } from '../support/lab/product/bellwether.ts'
+import { allStable, installSteady, poolYaml } from '../support/lab/product/bellwether.ts'
 import { step } from '../../tools/host/progress.ts'
 import { externalIp, serviceObject } from '../support/lab/product/services.ts'
 import { until } from '../support/lab/timing/until.ts'
@@ -120,7 +120,7 @@ function reportAllocator(): void {
 reportAllocator()
 await lab.up()
 try {
-  await step('installing Bellwether', () => install(lab))
+  await step('installing Bellwether', () => installSteady(lab))
   await lab.apply(poolYaml('bench', ['172.18.32.0/19']))
   await lab.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'bench' } })
   const container = { name: 'nginx', image: 'nginx:1.27' }

@@ -6,7 +6,7 @@
  *   node test/bench/bgp-failover.ts [--runs 20] [--minutes 5] [--only failure,update,reboot,alarms]
  */
 import { parseArgs } from 'node:util'
-import { install } from '../support/lab/product/bellwether.ts'
+import { installSteady } from '../support/lab/product/bellwether.ts'
 import { quantile } from '../support/lab/clients/failover-summary.ts'
 import { startGatewayRouter } from '../support/lab/network/gateway-router.ts'
 import { Lab } from '../support/lab/lab.ts'
@@ -112,7 +112,7 @@ async function measureInLab(): Promise<void> {
   try {
     const router = await startGatewayRouter(lab, frrWithBfd(50))
     try {
-      await step('installing Bellwether', () => install(lab))
+      await step('installing Bellwether', () => installSteady(lab))
       const target = await createTarget(lab, router)
       if (only.includes('failure')) await reportFailures(target)
       if (only.includes('update')) await reportUpdates(target)

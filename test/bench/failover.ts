@@ -37,7 +37,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '20' },
     only: { type: 'string', default: Object.keys(SCENARIOS).join() },
     settle: { type: 'string', default: '3' },
-    detection: { type: 'string' },
+    detection: { type: 'string', default: 'steady' },
     json: { type: 'string' },
   },
 })
@@ -94,11 +94,9 @@ async function run(ip: string, { phases, cleanUp }: Scenario): Promise<void> {
 await lab.up()
 try {
   await step('installing Bellwether', () => install(lab))
-  if (values.detection !== undefined) {
-    const setting = `BELLWETHER_FAILURE_DETECTION=${values.detection}`
-    await lab.kubectl('-n', NAMESPACE_OF_SPEAKERS, 'set', 'env', 'daemonset/speaker', setting)
-    await ready(lab)
-  }
+  const setting = `BELLWETHER_FAILURE_DETECTION=${values.detection}`
+  await lab.kubectl('-n', NAMESPACE_OF_SPEAKERS, 'set', 'env', 'daemonset/speaker', setting)
+  await ready(lab)
   const ip = await createService()
   for (const [name, scenario] of scenarios) {
     await step(`${name}, ${runs} runs`, async () => {

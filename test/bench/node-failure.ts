@@ -16,7 +16,7 @@ import { parseArgs } from 'node:util'
 import {
   NAMESPACE as BELLWETHER,
   allStable,
-  install,
+  installSteady,
   poolYaml,
   ready,
 } from '../support/lab/product/bellwether.ts'
@@ -125,7 +125,7 @@ let installed: Mode | undefined
 async function setMode(mode: Mode): Promise<void> {
   if (mode === installed) return
   await step(`installing Bellwether, mode ${mode}`, async () => {
-    if (mode === 'off') return install(lab, PREEMPT_DELAY_S)
+    if (mode === 'off') return installSteady(lab, PREEMPT_DELAY_S)
     await installWithDeadNodes(lab, PREEMPT_DELAY_S)
     if (mode === 'both') return
     const speaker = ['daemonset/speaker', '-c', 'speaker', 'BELLWETHER_CONNECTION_FILTER-']

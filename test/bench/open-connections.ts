@@ -12,7 +12,7 @@ import { AddressWatch } from '../support/lab/clients/address-watch.ts'
 import {
   allStable,
   debugView,
-  install,
+  installSteady,
   poolYaml,
   ready,
   speakerOn,
@@ -186,7 +186,7 @@ try {
     await step(`installing Bellwether ${mode}`, async () => {
       if (isForwarding) {
         await installWithComponents(lab, ['connection-forwarding'], PREEMPT_DELAY_S)
-      } else await install(lab, PREEMPT_DELAY_S)
+      } else await installSteady(lab, PREEMPT_DELAY_S)
       const addresses = ['172.18.4.10-172.18.4.30', 'fd00:18::4:10-fd00:18::4:30']
       await lab.apply(poolYaml(NAMESPACE, addresses))
       ips ??= await createServices(lab, NAMESPACE)

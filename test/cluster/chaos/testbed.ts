@@ -94,7 +94,7 @@ async function setVariable(
 }
 
 export const setDetection = (lab: Lab, detection: Case['detection']): Promise<boolean> =>
-  setVariable(lab, 'daemonset/speaker', 'BELLWETHER_FAILURE_DETECTION', detection)
+  setVariable(lab, 'daemonset/speaker', 'BELLWETHER_FAILURE_DETECTION', detection ?? 'steady')
 
 /** Gives the programs the options of a case. The manifest decides on the connection filter. */
 export async function configure(testbed: Testbed, { detection, steps }: Case): Promise<void> {

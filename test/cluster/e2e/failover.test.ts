@@ -8,10 +8,10 @@ import { storedHome } from '../../support/lab/product/services.ts'
 import { Takeovers } from '../../support/lab/product/takeovers.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { owner, probe } from '../../support/lab/clients/vip.ts'
-import { fixture, installPlain, lab, stage } from './harness.ts'
+import { fixture, installSteady, lab, stage } from './harness.ts'
 import { watchOutage } from './outage-watch.ts'
 
-const vips = fixture('failover', ['172.18.1.10-172.18.1.20'], 3, installPlain)
+const vips = fixture('failover', ['172.18.1.10-172.18.1.20'], 3, installSteady)
 
 test('e2e/failover: a cut cable moves the VIP; after the repair it stays there', (t) =>
   stage(t, async () => {

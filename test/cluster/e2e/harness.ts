@@ -13,6 +13,7 @@ import {
   debugView as debugViewOf,
   install,
   installFull as installFullOn,
+  installSteady as installSteadyOn,
   poolYaml,
   speakersReady,
 } from '../../support/lab/product/bellwether.ts'
@@ -41,6 +42,9 @@ export const installFull = (): Promise<void> => installFullOn(lab, PREEMPT_DELAY
 
 /** Without connection forwarding and `--dead-nodes`. */
 export const installPlain = (): Promise<void> => install(lab, PREEMPT_DELAY_S)
+
+/** The same with the fast failure detection. */
+export const installSteady = (): Promise<void> => installSteadyOn(lab, PREEMPT_DELAY_S)
 
 /** Removes the installation of earlier files, with its CRDs. */
 export async function uninstall(): Promise<void> {

@@ -8,7 +8,7 @@ import { allStable, speakerOn } from '../../support/lab/product/bellwether.ts'
 import { externalIp } from '../../support/lab/product/services.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { neighbor, waitForNginx } from '../../support/lab/clients/vip.ts'
-import { installPlain, lab } from './harness.ts'
+import { installSteady, lab } from './harness.ts'
 
 const FILES = ['ip-pool', 'advertise', 'test-lb', 'test-lb2'].map(
   (name) => `examples/tutorial/${name}.yaml`,
@@ -16,7 +16,7 @@ const FILES = ['ip-pool', 'advertise', 'test-lb', 'test-lb2'].map(
 
 before(async () => {
   await lab.up()
-  await installPlain()
+  await installSteady()
   await allStable(lab)
 })
 after(async () => {

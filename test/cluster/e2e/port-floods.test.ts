@@ -12,7 +12,7 @@ import { lateness } from '../../support/lab/timing/lateness.ts'
 import { StealTime } from '../../support/lab/timing/steal-time.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { owner } from '../../support/lab/clients/vip.ts'
-import { fixture, installPlain, lab } from './harness.ts'
+import { fixture, installSteady, lab } from './harness.ts'
 
 const SECONDS = Number(process.env['FLOOD_SECONDS'] ?? 600)
 /** Peak of the resident memory (docs/measurements.md). */
@@ -24,7 +24,7 @@ const WEBHOOK = 'validate-metallb-io-v1beta1-ipaddresspool'
 
 /** By `performance.now()`. */
 const startedAt = performance.now()
-const vips = fixture('floods', ['172.18.7.0/26'], 3, installPlain)
+const vips = fixture('floods', ['172.18.7.0/26'], 3, installSteady)
 
 interface Pod {
   readonly metadata: { readonly name: string }

@@ -6,9 +6,9 @@ import { pluginCommand } from '../../support/lab/product/plugin.ts'
 import { until } from '../../support/lab/timing/until.ts'
 import { owner } from '../../support/lab/clients/vip.ts'
 import { script } from '../../kernel/netns/layer2/packet-namespaces.ts'
-import { fixture, installPlain, lab } from './harness.ts'
+import { fixture, installSteady, lab } from './harness.ts'
 
-const vips = fixture('trace-flood', ['172.18.31.2/32'], 3, installPlain)
+const vips = fixture('trace-flood', ['172.18.31.2/32'], 3, installSteady)
 
 test('e2e/trace-flood: a trace during a flood causes no failover', async (t) => {
   const perSecond = 20_000

@@ -84,7 +84,7 @@ function startNodes(t: TestContext): void {
   const argv = [
     ...['netns', 'exec', netnsOf('w1'), process.execPath, script('speaker/speaker-process')],
     ...['--namespace=metallb-system', '--node-name=w1', '--pod-name=speaker-1'],
-    ...[`--ml-bindaddr=${ADDRESS}`, '--ml-labels=component=speaker'],
+    ...[`--ml-bindaddr=${ADDRESS}`, '--ml-labels=component=speaker', '--failure-detection=steady'],
   ]
   const env = { ...process.env, BGP_PEERS: `${PEER_ADDRESS},${ROUTER}`, POD_NODE: 'w2' }
   const w1 = spawn('ip', argv, { env, stdio: ['ignore', 'ignore', 'inherit'] })

@@ -80,7 +80,8 @@ export class SpeakerUnderTest {
     const argv = [
       ...['netns', 'exec', this.#netns, process.execPath, script('speaker/speaker-process')],
       ...['--namespace=metallb-system', '--node-name=w1', '--pod-name=speaker-1'],
-      ...[`--ml-bindaddr=${ADDRESS}`, '--ml-labels=component=speaker', ...flags],
+      ...[`--ml-bindaddr=${ADDRESS}`, '--ml-labels=component=speaker'],
+      ...['--failure-detection=steady', ...flags],
     ]
     const child = spawn('ip', argv, { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#child = child

@@ -211,6 +211,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 115000016,
     nodes: 3,
     plain: true,
+    detection: 'steady',
     onConflict: 'defend',
     twoInterfaces: true,
     steps: [

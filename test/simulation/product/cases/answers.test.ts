@@ -18,7 +18,13 @@ const REQUEST_INTERVAL_MS = 20
 /** Without connection forwarding, no address returns to its first node. */
 const withWorld = (work: (world: World) => Promise<void>) =>
   withSimulatedTime(async (clock) => {
-    const world = new World(clock, { seed: 1, nodes: 3, steps: [], plain: true })
+    const world = new World(clock, {
+      seed: 1,
+      nodes: 3,
+      steps: [],
+      plain: true,
+      detection: 'steady',
+    })
     await world.start()
     await clock.advance(10_000)
     await work(world)

@@ -59,6 +59,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 1056,
     nodes: 4,
     plain: true,
+    detection: 'steady',
     twoInterfaces: true,
     steps: [
       { do: 'wait', ms: 500 },
@@ -94,6 +95,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 8200084,
     nodes: 3,
     plain: true,
+    detection: 'steady',
     steps: [
       apply('red/a', { count: 3 }),
       { do: 'wait', ms: 2000 },
@@ -121,6 +123,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 113000367,
     nodes: 3,
     plain: true,
+    detection: 'steady',
     steps: [
       apply('red/a', {}, ALL),
       apply('red/b', {}, ['w1', 'w3']),
@@ -134,6 +137,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 1,
     nodes: 3,
     plain: true,
+    detection: 'steady',
     steps: [
       ...['red/a', 'red/b', 'red/c', 'blue/a', 'blue/b'].map((name) =>
         apply(name, {}, ['w1', 'w2']),
@@ -177,6 +181,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 219000123,
     nodes: 5,
     plain: true,
+    detection: 'steady',
     steps: [
       { do: 'fail', node: 'w3', part: 'power' },
       apply('red/a', { count: 3 }, [...ALL, 'w4', 'w5']),

@@ -47,7 +47,9 @@ const withAddresses = (
   work: (world: World, countOn: (node: string) => number) => Promise<void>,
 ) =>
   withSimulatedTime(async (clock) => {
-    const world = new World(clock, { seed: 1, nodes: 3, steps: [], plain: true, ...installation })
+    // The fast failure detection sends more probes.
+    const steady = { plain: true, detection: 'steady' } as const
+    const world = new World(clock, { seed: 1, nodes: 3, steps: [], ...steady, ...installation })
     await world.start()
     await clock.advance(10_000)
     for (let i = 0; i < services.ipv4 + services.ipv6; i++) {

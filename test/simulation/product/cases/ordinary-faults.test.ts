@@ -84,7 +84,7 @@ test('without connection forwarding, the last of two nodes repeats only when a s
       await clock.advance(SETTLE_MS)
       assert.ok((await countAnnouncements(world, 150_000)) >= 2)
     },
-    { plain: true },
+    { plain: true, detection: 'steady' },
   ))
 
 test('a node that receives nothing does not repeat its announcement of the address of another node', () =>

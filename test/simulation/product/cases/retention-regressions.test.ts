@@ -101,6 +101,7 @@ const CASES: Readonly<Record<string, Case>> = {
     seed: 9300117,
     nodes: 3,
     plain: true,
+    detection: 'steady',
     onConflict: 'defend',
     steps: [
       { do: 'apply', name: 'blue/a', pods: ['w1', 'w2', 'w3'], options: { count: 3 } },

@@ -25,7 +25,7 @@ const findEvents = (installation: Installation, fault: Action): Promise<string[]
     )
   })
 
-const PLAIN = { plain: true } as const
+const PLAIN = { plain: true, detection: 'steady' } as const
 const STALL = { do: 'cut', node: 'w3', keepsCarrier: true } as const
 const WITH_PATIENT = /^w3 .*=patient.* full manifest[^\n]*$/
 

@@ -123,6 +123,6 @@ for (const [what, stalled] of [
         await world.clock.advance(5000 + SETTLE_MS)
         assert.equal(countHoldDowns(world, 'w2'), 0)
       },
-      { plain: true },
+      { plain: true, detection: 'steady' },
     ))
 }

@@ -25,7 +25,7 @@ const listMessages = (world: World, reason: string): string[] =>
 
 for (const [plugin, what, installation, moves, events] of [
   ['Cilium', 'patient moves nothing', { plain: true, detection: 'patient' }, 0, /^$/],
-  ['Cilium', 'the plain manifest names the remedy', { plain: true }, 1, ADVICE],
+  ['Cilium', 'steady names the remedy', { plain: true, detection: 'steady' }, 1, ADVICE],
   ['Cilium', 'the full manifest names the remedy', { protects: true }, 1, ADVICE],
   ['another plugin', 'the full manifest names the remedy', { protects: true }, 1, ADVICE],
   ['Calico', 'the full manifest has no event', { protects: true }, 1, /^$/],

@@ -220,7 +220,7 @@ export function drawCase(seed: number): Case {
   const needsFilter = theme === 'allNodes' || theme === 'handover'
   const settings: Omit<Case, 'seed' | 'nodes' | 'steps'> = {
     ...(!needsFilter && dice.chance(0.25)
-      ? { plain: true }
+      ? { plain: true, ...(seed % 2 === 0 && { detection: 'steady' }) }
       : dice.chance(0.5) && { protects: true }),
     ...(dice.chance(theme === 'stalls' ? 0.3 : 0.05) && { detection: 'patient' }),
     ...(!needsFilter &&
@@ -262,7 +262,8 @@ export function drawCase(seed: number): Case {
 export function addLostArp(testCase: Case): Case {
   const { seed, nodes, detection, plain, steps } = testCase
   const dice = new Dice(~seed)
-  const isSteady = !detection && !steps.some((it) => 'detection' in it)
+  const isSteady =
+    (detection === 'steady' || (!detection && !plain)) && !steps.some((it) => 'detection' in it)
   if (nodes !== 3 || !isSteady || !dice.chance(0.2)) return testCase
   const lose = (): Step[] => [{ do: 'check' }, { do: 'loseArp', ms: dice.pick([1200, 2500]) }]
   const failovers: Step[] = [

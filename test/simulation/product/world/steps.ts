@@ -260,8 +260,8 @@ export type Step =
 export interface Installation {
   /** manifests/bellwether.yaml, without the connection filter. Default: bellwether-full.yaml. */
   readonly plain?: true
-  /** `--failure-detection`. Default: steady. */
-  readonly detection?: 'fast' | 'patient' | 'memberlist'
+  /** `--failure-detection`. Default: that of the speaker, which depends on `plain`. */
+  readonly detection?: 'steady' | 'fast' | 'patient' | 'memberlist'
   /** `--address-conflict`. Default: report. */
   readonly onConflict?: 'defend' | 'yield'
   /** `--bgp-backend`. The cluster has no frr-k8s. */

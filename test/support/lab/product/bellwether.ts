@@ -23,23 +23,37 @@ export async function install(lab: Lab, preemptDelayS?: number): Promise<void> {
   await ready(lab)
 }
 
+/** Fast failure detection, which is the default only with connection forwarding. */
+export const STEADY_FLAG = '--failure-detection=steady'
+
+/** `install` with the fast failure detection. */
+export async function installSteady(lab: Lab, preemptDelayS?: number): Promise<void> {
+  await lab.apply(manifest(preemptDelayS, 'bellwether.yaml', [STEADY_FLAG]))
+  await ready(lab)
+}
+
 /** As README recommends it: with connection forwarding, and without the endpoints of dead nodes. */
 export async function installFull(lab: Lab, preemptDelayS?: number): Promise<void> {
   await lab.apply(manifest(preemptDelayS, 'bellwether-full.yaml'))
   await ready(lab)
 }
 
-/** Returns a file of manifests/ with that `--preempt-delay`. */
-export function manifest(preemptDelayS?: number, file = 'bellwether.yaml'): string {
+/** Returns a file of manifests/ with that `--preempt-delay`, and further flags of the speaker. */
+export function manifest(
+  preemptDelayS?: number,
+  file = 'bellwether.yaml',
+  flags: readonly string[] = [],
+): string {
   const text = readFileSync(new URL(file, MANIFESTS), 'utf8')
-  if (preemptDelayS === undefined) return text
+  const added = preemptDelayS === undefined ? flags : [`--preempt-delay=${preemptDelayS}`, ...flags]
+  if (added.length === 0) return text
   const [controller = '', speaker = ''] = text.split(/(?=kind: DaemonSet)/)
   // The first list of arguments is in one line in the plain manifest, and in several in the full one.
   return (
     controller +
     speaker.replace(/args:( \[|\n +- )/, (start, opening: string) => {
       const separator = opening === ' [' ? ', ' : opening
-      return `${start}--preempt-delay=${preemptDelayS}${separator}`
+      return `${start}${added.join(separator)}${separator}`
     })
   )
 }

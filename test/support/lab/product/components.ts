@@ -13,10 +13,14 @@ export async function installWithComponents(
   lab: Lab,
   names: readonly string[],
   preemptDelayS: number,
+  flags: readonly string[] = [],
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-components-'))
   try {
-    writeFileSync(join(folder, 'bellwether.yaml'), manifest(preemptDelayS))
+    writeFileSync(
+      join(folder, 'bellwether.yaml'),
+      manifest(preemptDelayS, 'bellwether.yaml', flags),
+    )
     const kustomization = {
       resources: ['bellwether.yaml'],
       components: names.map((name) => relative(folder, join(MANIFESTS, name))),

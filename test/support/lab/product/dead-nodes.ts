@@ -1,13 +1,13 @@
 /** Bellwether with `--dead-nodes=protect`, and the pods that it sets to not ready. */
-import { NAMESPACE, ready } from './bellwether.ts'
+import { NAMESPACE, STEADY_FLAG, ready } from './bellwether.ts'
 import { installWithComponents } from './components.ts'
 import type { Lab } from '../lab.ts'
 import type { Running } from '../clients/running.ts'
 import { until } from '../timing/until.ts'
 
-/** Installs Bellwether with the component manifests/dead-nodes, and waits until everything is ready. */
+/** Installs Bellwether with the component manifests/dead-nodes and the fast failure detection, and waits until everything is ready. */
 export const installWithDeadNodes = (lab: Lab, preemptDelayS: number): Promise<void> =>
-  installWithComponents(lab, ['dead-nodes'], preemptDelayS)
+  installWithComponents(lab, ['dead-nodes'], preemptDelayS, [STEADY_FLAG])
 
 /** Reason of the condition `Ready` (controller/node-failure/endpoint-writer.ts). */
 const REASON = 'NodeDead'
