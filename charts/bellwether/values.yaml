@@ -20,7 +20,7 @@ loadBalancerClass: ''
 # -- Removes the endpoints of failed nodes within seconds (docs/node-failure.md). `report`: only writes events about what it would do. Empty: off.
 # @one of '' report protect
 deadNodes: ''
-# -- Keeps open connections when an address moves to another node (docs/open-connections.md).
+# -- Keeps open connections when an address moves to another node (docs/open-connections.md). A failover then takes less than a second instead of 5 s.
 connectionForwarding: false
 
 # -- No effect: Kubernetes no longer has PodSecurityPolicies.

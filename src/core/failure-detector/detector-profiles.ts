@@ -61,6 +61,18 @@ export const DETECTOR_PROFILES: Readonly<Record<DetectionMode, DetectorProfile |
   memberlist: undefined,
 }
 
+/**
+ * Returns the mode of a speaker without `--failure-detection`. Without connection forwarding, each move of an address
+ * resets its connections, so a short stall must move none.
+ */
+export function chooseDefaultDetection(flags: {
+  readonly isWan?: boolean | undefined
+  readonly forwards: boolean | undefined
+}): DetectionMode {
+  if (flags.isWan) return 'memberlist'
+  return flags.forwards ? 'steady' : 'patient'
+}
+
 export interface DetectionOptions {
   /** Of memberlist; 'off': there is no gossip. */
   readonly profile: object | 'off'

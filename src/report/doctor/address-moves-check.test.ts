@@ -19,7 +19,8 @@ function check(pods: readonly Obj[], parts: Parts = {}, replacement = 'true') {
 }
 
 for (const [args, expected] of [
-  [[], 'FAILURE_DETECTION=patient'],
+  [[], 'ok'],
+  [['--failure-detection=steady'], 'FAILURE_DETECTION=patient'],
   [FULL, 'FAILURE_DETECTION=patient CONNECTION_FORWARDING- RELEASE_CORDONED-'],
   [[...FULL, PATIENT, '--ignore-exclude-lb'], 'CONNECTION_FORWARDING-'],
   [[PATIENT], 'ok'],
@@ -33,12 +34,15 @@ for (const [args, expected] of [
 }
 
 test('doctor/address-moves-check: accepts the variable that its remedy sets', () => {
-  const env = [{ name: 'BELLWETHER_FAILURE_DETECTION', value: 'patient' }]
+  const env = [
+    { name: 'BELLWETHER_FAILURE_DETECTION', value: 'patient' },
+    { name: 'BELLWETHER_CONNECTION_FORWARDING', value: 'true' },
+  ]
   const pods = ['w1', 'w2'].map((nodeName) => ({
     ...pod('speaker', nodeName),
     spec: { nodeName, containers: [{ env }] },
   }))
-  assert.equal(check(pods), 'ok')
+  assert.equal(check(pods), 'CONNECTION_FORWARDING-')
 })
 
 test('doctor/address-moves-check: says to remove a flag that would override the variable', () => {
@@ -48,7 +52,7 @@ test('doctor/address-moves-check: says to remove a flag that would override the 
       ({ name }) => name === 'address moves',
     )?.remedy ?? ''
   assert.match(advise('--failure-detection=fast'), /remove any --failure-detection/)
-  assert.doesNotMatch(advise(), /remove any/)
+  assert.doesNotMatch(advise(...FULL), /remove any/)
 })
 
 test('doctor/address-moves-check: is silent with kube-proxy, on one node, and with BGP alone', () => {

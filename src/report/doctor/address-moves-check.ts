@@ -4,6 +4,7 @@
  */
 import { readFlag, readSwitch } from '../../core/cluster-objects/pod-flags.ts'
 import type { PodObject } from '../../core/cluster-objects/pods.ts'
+import { chooseDefaultDetection } from '../../core/failure-detector/detector-profiles.ts'
 import { ok, warning } from '../findings.ts'
 import type { Findings } from '../findings.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
@@ -47,7 +48,9 @@ export function checkAddressMoves(index: SnapshotIndex, environment: Environment
 
 function movesAfterStall({ args }: PodObject): boolean {
   const isWan = readSwitch(args, 'ml-wan-config')
-  const detection = readFlag(args, 'failure-detection') || (isWan ? 'memberlist' : 'steady')
+  const forwards = readSwitch(args, 'connection-forwarding')
+  const detection =
+    readFlag(args, 'failure-detection') || chooseDefaultDetection({ isWan, forwards })
   return detection === 'steady' || detection === 'fast'
 }
 

@@ -92,3 +92,19 @@ test('speaker/options: advertises the address of the node instead of a wildcard'
     assert.match(refused.problems.join(), /METALLB_HOST/)
   }
 })
+
+const FORWARDING = ['--connection-forwarding', '--connection-filter=/socket'] as const
+
+for (const [flags, detection] of [
+  [[], 'patient'],
+  [['--connection-filter=/socket'], 'patient'],
+  [FORWARDING, 'steady'],
+  [[...FORWARDING, '--ml-wan-config'], 'memberlist'],
+  [['--ml-wan-config'], 'memberlist'],
+  [['--failure-detection=steady'], 'steady'],
+] as const) {
+  test(`speaker/options: the failure detection with [${flags.join(' ')}] is ${detection}`, () => {
+    const parsed = options(...ON, '--ml-config=/nowhere', ...flags)
+    assert.equal(parsed.ok && parsed.options.detection, detection)
+  })
+}

@@ -33,6 +33,7 @@ for (const [what, installation, fault, expected] of [
   ['a silence of 1 s has one', PLAIN, { ...STALL, ms: 1000 }, WITH_PATIENT],
   ['a freeze of 4 s has one', PLAIN, { ...STALL, ms: 4000, frozen: true }, WITH_PATIENT],
   ['a quick reboot has none', PLAIN, { do: 'reboot', node: 'w3', ms: 1000 }, /^$/],
+  ['the plain manifest has none by default', { plain: true }, { ...STALL, ms: 4000 }, /^$/],
   ['the full manifest has none', {}, { ...STALL, ms: 2000 }, /^$/],
 ] as const) {
   test(`sim/stall-events: ${what}`, async () => {

@@ -54,7 +54,7 @@ const STALLS: Record<string, Partial<Case> & { readonly options?: ServiceOptions
   'of an all-nodes address': { options: { local: true, allNodes: true } },
   'among two nodes': { nodes: 2 },
   'with `patient`': { detection: 'patient' },
-  'with `patient`, and without the connection filter': { detection: 'patient', plain: true },
+  'with the defaults of the plain manifest': { plain: true },
 }
 
 for (const [name, { options, nodes = 3, ...installation }] of Object.entries(STALLS)) {
@@ -74,7 +74,7 @@ for (const [name, { options, nodes = 3, ...installation }] of Object.entries(STA
     })
     assert.deepEqual(findInterrupted(evidence, 'hang').slice(0, 2), ['w1', 'w2'])
     assert.deepEqual(findInterrupted(evidence, 'reset'), [])
-    if (installation.detection === 'patient') {
+    if (installation.detection === 'patient' || installation.plain) {
       const stalledAt = findFirstFault(evidence)
       const later = [...evidence.history.samples.values()].map((samples) =>
         samples.filter((it) => it.at >= stalledAt).map((it) => it.cached),

@@ -24,7 +24,7 @@ const listMessages = (world: World, reason: string): string[] =>
   )
 
 for (const [plugin, what, installation, moves, events] of [
-  ['Cilium', 'patient moves nothing', { plain: true, detection: 'patient' }, 0, /^$/],
+  ['Cilium', 'the plain manifest moves nothing', { plain: true }, 0, /^$/],
   ['Cilium', 'steady names the remedy', { plain: true, detection: 'steady' }, 1, ADVICE],
   ['Cilium', 'the full manifest names the remedy', { protects: true }, 1, ADVICE],
   ['another plugin', 'the full manifest names the remedy', { protects: true }, 1, ADVICE],

@@ -1,4 +1,5 @@
 /** The events of costs.ts in a history, each with its time and its nodes. Here are the faults; address-causes.ts adds the others. */
+import { chooseDefaultDetection } from '../../../../src/core/failure-detector/detector-profiles.ts'
 import { COSTS, PATIENT_MS, STALL_MS } from './costs.ts'
 import type { CostKind } from './costs.ts'
 import { findPeriods, overlaps, valueAt, valuesIn } from './history.ts'
@@ -37,7 +38,10 @@ export const electsAsMetalLb = ({ installation, steps }: History, at: number): b
   steps.some((it) => it.at <= at && 'detection' in it.step)
 
 export const detectionOf = (history: History, at: number) =>
-  electsAsMetalLb(history, at) ? 'memberlist' : (history.installation.detection ?? 'steady')
+  electsAsMetalLb(history, at)
+    ? 'memberlist'
+    : (history.installation.detection ??
+      chooseDefaultDetection({ forwards: !history.installation.plain }))
 
 export const aftermathOf = (history: History, at: number): number =>
   AFTERMATH_MS[detectionOf(history, at)]
