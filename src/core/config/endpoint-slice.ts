@@ -35,7 +35,7 @@ const slicePort = z.object({
   port: z.number().nullish(),
 })
 
-const sliceObject = z
+export const sliceObject = z
   .object({
     metadata: z.object({
       namespace: z.string(),

@@ -17,7 +17,7 @@ const MAX_EXTERNAL_IPS = 32
 const oneOf = <const T extends string>(values: readonly [T, ...T[]]) =>
   z.enum(values).default(values[0]).catch(values[0])
 
-const serviceObject = z.object({
+export const serviceObject = z.object({
   metadata: z.object({
     name: z.string(),
     namespace: z.string(),
@@ -120,7 +120,7 @@ export function parseService(object: unknown): Service | undefined {
 /** Cluster autoscalers set them on a node that they are about to remove: Cluster Autoscaler, Karpenter. */
 const REMOVAL_TAINTS = ['ToBeDeletedByClusterAutoscaler', 'karpenter.sh/disrupted']
 
-const nodeObject = z.object({
+export const nodeObject = z.object({
   metadata,
   spec: z
     .object({

@@ -1,10 +1,13 @@
 /** A real speaker on a simulated node. Connects its threads as their files main.ts do. */
 import { EventRecorder } from '../../../../src/adapters/kubernetes/event-recorder.ts'
 import type { LogMessage } from '../../../../src/adapters/process/main-port.ts'
+import type { BgpSocketEvents } from '../../../../src/adapters/sockets/bgp-socket.ts'
+import type { PeerSettings } from '../../../../src/core/bgp/peer-settings.ts'
 import type { Random } from '../../../../src/core/random.ts'
 import { logTo } from '../../../../src/ports/log.ts'
 import type { Log } from '../../../../src/ports/log.ts'
 import { BgpLoop } from '../../../../src/speaker/bgp-thread/bgp-loop.ts'
+import type { BgpConnection } from '../../../../src/speaker/bgp-thread/session-shell.ts'
 import { parseSpeakerOptions } from '../../../../src/speaker/config/options.ts'
 import type { SpeakerOptions } from '../../../../src/speaker/config/options.ts'
 import type { SpeakerDeps } from '../../../../src/speaker/deps.ts'
@@ -34,7 +37,6 @@ import type { ApiClient } from './api-client.ts'
 import type { Node } from './node.ts'
 import { NAMESPACE } from './objects.ts'
 import type { Process } from './process.ts'
-import type { Router } from './router.ts'
 import type { Installation } from './steps.ts'
 
 /** From one thread to another. */
@@ -51,10 +53,19 @@ export interface SpeakerSetup {
   readonly random: Random
   readonly bgpRandom: Random
   readonly log: Log
-  readonly router: Router
+  readonly router: {
+    connect(
+      node: Node,
+      process: Process,
+      events: BgpSocketEvents,
+      settings: PeerSettings,
+    ): BgpConnection
+  }
   readonly installation: Installation
   /** Called when the packet thread is about to get other addresses. */
   readonly onOwnership: () => void
+  /** Gets what the main thread sends to the gossip thread and the BGP thread. */
+  readonly onMessage?: (message: MainToGossip | MainToBgp) => void
 }
 
 /** `stop`: SIGTERM. */
@@ -97,6 +108,7 @@ function parseOptions({ node, pod, revision, installation }: SpeakerSetup): Spea
     BELLWETHER_FAILURE_DETECTION: installation.detection,
     BELLWETHER_ADDRESS_CONFLICT: installation.onConflict,
     BELLWETHER_BGP_BACKEND: installation.bgpBackend,
+    BELLWETHER_PREEMPT_DELAY: installation.preemptDelayS?.toString(),
     BELLWETHER_ANNOUNCE_RATE: installation.announceRate?.toString(),
     ...(installation.disablesFailback && { BELLWETHER_DISABLE_FAILBACK: 'true' }),
     ...(installation.protects &&
@@ -143,7 +155,10 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
     },
   )
   void started.then((loop) => {
-    mainToGossip.onMessage((message) => loop.onMain(message))
+    mainToGossip.onMessage((message) => {
+      setup.onMessage?.(message)
+      loop.onMain(message)
+    })
     packetToGossip.onMessage((message) => loop.onPacket(message))
   })
   return {
@@ -156,7 +171,13 @@ function startThreads(setup: SpeakerSetup, options: SpeakerOptions): Threads {
 }
 
 const bgpThreadOf =
-  ({ node, process, bgpRandom: random, router }: SpeakerSetup): SpeakerDeps['startBgpThread'] =>
+  ({
+    node,
+    process,
+    bgpRandom: random,
+    router,
+    onMessage,
+  }: SpeakerSetup): SpeakerDeps['startBgpThread'] =>
   ({ node: name, hasJustBooted }, receive) => {
     const [toBgp, toMain] = [openChannel<MainToBgp>(process), openChannel<BgpToMain>(process)]
     const loop = new BgpLoop(name, {
@@ -166,12 +187,21 @@ const bgpThreadOf =
       hasJustBooted,
       unixMs: () => Date.now(),
       toMain: toMain.send,
-      connect: (_, events) => router.connect(node, process, events),
+      connect: (settings, events) => router.connect(node, process, events, settings),
     })
-    toBgp.onMessage((message) => loop.onMain(message))
+    toBgp.onMessage((message) => {
+      onMessage?.(message)
+      loop.onMain(
+        message.kind === 'peers' ? { ...message, peers: message.peers.map(toSimulated) } : message,
+      )
+    })
     toMain.onMessage(receive)
     return { send: toBgp.send, ...endlessThread() }
   }
+
+/** BFD and unnumbered sessions would open sockets of this machine. */
+const toSimulated = ({ bfd: _bfd, interface: _name, ...others }: PeerSettings): PeerSettings =>
+  others
 
 /** Only the end of its process ends it. */
 const endlessThread = () => ({

@@ -266,6 +266,8 @@ export interface Installation {
   readonly onConflict?: 'defend' | 'yield'
   /** `--bgp-backend`. The cluster has no frr-k8s. */
   readonly bgpBackend?: 'frr-k8s'
+  /** `--preempt-delay`. The invariants know only the default. */
+  readonly preemptDelayS?: number
   /** `--announce-rate`. */
   readonly announceRate?: number
   /** The firewalls of the nodes drop host probes by TCP. */

@@ -1,0 +1,102 @@
+/**
+ * After an edit of a single field, the running programs do what a fresh start does. They pass on only what has changed, so a
+ * comparison that forgets a field would leave a stale address, owner or route.
+ */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { withSimulatedTime } from '../world/time.ts'
+import { readBehavior, subtract } from './behavior.ts'
+import type { Behavior } from './behavior.ts'
+import { EXAMPLES } from './examples.ts'
+import { listFields } from './fields.ts'
+import { Programs } from './programs.ts'
+import { applyEdit, listDeletion, listEdits } from './single-edits.ts'
+import type { Edit, FieldEdits } from './single-edits.ts'
+import { VALUES, isEditable, mustHaveEffect } from './values.ts'
+
+/**
+ * Enough for the controller to release an address, for the turns of a BGPPeer, and for the statuses. A speaker evaluates a
+ * Service again a minute after it got an address, which would hide stale state.
+ */
+const SETTLE_MS = 12_000
+
+/** No BFDProfile or Community: the configuration would be invalid, and running programs keep the last valid one. */
+const DELETED_KINDS = [
+  ...['IPAddressPool', 'L2Advertisement', 'BGPAdvertisement', 'BGPPeer'],
+  ...['Service', 'EndpointSlice'],
+]
+
+/** Fails at the first difference. Returns whether any edit had an effect. */
+const compareWithFreshStarts = ({ edits, undo }: FieldEdits): Promise<boolean> =>
+  withSimulatedTime(async (clock) => {
+    const programs = new Programs(clock)
+    const settle = () => clock.advance(SETTLE_MS).then(() => readBehavior(programs))
+    await programs.create(EXAMPLES)
+    programs.startFresh()
+    const first = await settle()
+    let hasEffect = false
+    for (const edit of [...edits, undo]) {
+      await applyEdit(programs.cluster, edit)
+      const running = await settle()
+      const isAsFirst = !differs(first, running, edit)
+      hasEffect ||= !isAsFirst
+      // The first start was a fresh one with these objects.
+      if (edit === undo && isAsFirst) break
+      programs.startFresh()
+      assertSame(running, await settle(), edit)
+    }
+    return hasEffect
+  })
+
+/** Ignores the edited annotation itself. */
+const differs = (a: Behavior, b: Behavior, { path }: Edit): boolean =>
+  Object.keys({ ...subtract(a, b), ...subtract(b, a) }).some(
+    (subject) => path[1] !== 'annotations' || !subject.endsWith(` ${path[2]}`),
+  )
+
+function assertSame(running: Behavior, fresh: Behavior, { value }: Edit): void {
+  const [actual, expected] = [subtract(running, fresh), subtract(fresh, running)]
+  for (const subject of Object.keys(actual).filter((it) => hasFormerBuckets(running, it))) {
+    delete actual[subject]
+    delete expected[subject.replace('buckets', 'searches')]
+  }
+  const both = JSON.stringify({ running: actual, fresh: expected }, undefined, 2)
+  assert.deepEqual(actual, expected, `after the edit to ${JSON.stringify(value)}: ${both}`)
+}
+
+/**
+ * Known fault: an address that all nodes have served keeps its buckets while there is room, and gets no search for BGP
+ * connections (core/data-path/plan/all-nodes-slots.ts). They all name its owner, unless it has none.
+ */
+function hasFormerBuckets(running: Behavior, subject: string): boolean {
+  const [, kind, ip] = subject.split(' ')
+  if (kind !== 'buckets') return false
+  const { shares } = JSON.parse(running.get(subject) ?? '') as { readonly shares: object }
+  return Object.keys(shares).length === 1 || !running.has(`answers for ${ip}`)
+}
+
+const fields = listFields().filter(isEditable)
+
+for (const field of fields) {
+  test(`sim/fresh-start: after an edit of ${field.name}`, async () => {
+    const edits = listEdits(field, EXAMPLES, VALUES[field.name])
+    assert.notEqual(edits.edits.length, 0, 'give this field a row in VALUES (values.ts)')
+    const hasEffect = await compareWithFreshStarts(edits)
+    assert.ok(
+      hasEffect || !mustHaveEffect(field),
+      'no edit had an effect: change VALUES or the examples, or name the field in WITHOUT_EFFECT',
+    )
+  })
+}
+
+for (const kind of DELETED_KINDS) {
+  test(`sim/fresh-start: after the deletion of one ${kind}, and its return`, async () => {
+    const example = EXAMPLES.find(({ resource }) => resource.kind === kind) ?? assert.fail()
+    assert.ok(await compareWithFreshStarts(listDeletion(example)))
+  })
+}
+
+test('sim/fresh-start: each row of the values names a field', () => {
+  const names = new Set(fields.map(({ name }) => name))
+  assert.deepEqual([...new Set(Object.keys(VALUES)).difference(names)], [])
+})
