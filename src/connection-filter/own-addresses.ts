@@ -1,8 +1,7 @@
 /** Writes the rules for pings, closed ports and egress (core/data-path/rules/own-addresses.ts). Runs `nft` and `conntrack`. */
-import { buildAddressChanges, buildOwnAddresses } from '../core/data-path/rules/own-addresses.ts'
+import { buildOwnAddresses } from '../core/data-path/rules/own-addresses.ts'
 import type { OwnAddresses } from '../core/data-path/rules/own-addresses.ts'
 import { FAMILIES, isOf } from '../core/data-path/rules/tables.ts'
-import { findChangedItems } from '../core/list-changes.ts'
 import type { Log } from '../ports/log.ts'
 import { coalesce } from './coalesce.ts'
 import { EgressFlows } from './egress-flows.ts'
@@ -10,17 +9,10 @@ import { deleteConntrackEntries, runScript, runTool } from './run-tool.ts'
 
 const PINGS = { ip: ['-f', 'ipv4', '-p', 'icmp'], ip6: ['-f', 'ipv6', '-p', 'icmpv6'] } as const
 
-/** Only a result of `applyAddressChanges` shares a list with the message before. A whole message must renew all elements, even if it is equal. */
-const isChangeOf = (before: OwnAddresses, after: OwnAddresses): boolean =>
-  before.interfaces === after.interfaces
-
 export class OwnAddressRules {
   readonly #log: Log
   readonly #egressFlows: EgressFlows
-  /** The last message that the kernel has accepted from this process. */
-  #own: OwnAddresses | undefined
-  /** False during a write, and after a failed one. */
-  #isInKernel = false
+  #addresses: ReadonlySet<string> = new Set()
   /** Added since the last search for pings began. */
   #added = new Set<string>()
   readonly #scheduleSearch = coalesce(async () => {
@@ -35,15 +27,9 @@ export class OwnAddressRules {
 
   /** `isLost`: the kernel has lost the previous addresses. Rejects if `nft` fails. */
   async write(own: OwnAddresses, isLost: boolean): Promise<void> {
-    const before = isLost ? undefined : this.#own
-    const changes = findChangedItems(before?.addresses ?? [], own.addresses)
-    const isPartial = this.#isInKernel && before && isChangeOf(before, own)
-    this.#isInKernel = false
-    if (!isPartial || (await runTool('nft', ['-f', '-'], buildAddressChanges(changes))).code !== 0)
-      await this.#egressFlows.record(own.egress, () => runScript(buildOwnAddresses(own)))
-    this.#own = own
-    this.#isInKernel = true
-    for (const ip of changes.added) this.#added.add(ip)
+    await this.#egressFlows.record(own.egress, () => runScript(buildOwnAddresses(own)))
+    for (const ip of own.addresses) if (isLost || !this.#addresses.has(ip)) this.#added.add(ip)
+    this.#addresses = new Set(own.addresses)
     // `conntrack` reads the whole table: the speaker does not wait for it.
     void this.#scheduleSearch()
   }

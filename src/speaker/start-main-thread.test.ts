@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { NO_FAILURES, WITHOUT_CONNECTIONS, keepTables } from '../../test/fakes/forwarding-state.ts'
-import { receiveOwnAddresses } from '../../test/fakes/own-addresses.ts'
 import { FakeClock } from '../../test/fakes/clock.ts'
 import { FakeCluster } from '../../test/fakes/cluster.ts'
 import { MemoryLog } from '../../test/fakes/memory-log.ts'
@@ -195,7 +194,7 @@ class Speaker {
         fetchRoutes: () => Promise.resolve({ previous: {}, buckets: {}, senders: {} }),
         testNodes: (reached) => Promise.resolve({ reached, dropped: [] }),
         ...WITHOUT_CONNECTIONS,
-        ...receiveOwnAddresses((own) => Promise.resolve(void (this.own = own))),
+        setOwnAddresses: (own) => Promise.resolve(void (this.own = own)),
       }),
       fetchProxyMode: () => Promise.resolve(this.proxy),
       listInterfaceAddresses: () =>

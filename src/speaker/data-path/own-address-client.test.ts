@@ -2,12 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
-import { receiveOwnAddresses } from '../../../test/fakes/own-addresses.ts'
 import { ip } from '../../../test/fakes/services.ts'
 import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { planOwnAddresses } from '../../core/data-path/plan/plan-own-addresses.ts'
 import type { OwnAddressesInput } from '../../core/data-path/plan/plan-own-addresses.ts'
-import { applyAddressChanges } from '../../core/data-path/rules/own-addresses.ts'
 import type { OwnAddresses } from '../../core/data-path/rules/own-addresses.ts'
 import { sendOwnAddresses } from './own-address-client.ts'
 import { TABLE_WRITES } from './table-writer.ts'
@@ -31,11 +29,13 @@ test('speaker/own-address-client: sends changes at once unless many can wait, an
     clock,
     isSynced: () => true,
     read: () => toInput(announced),
-    filter: receiveOwnAddresses(({ addresses }) => {
-      if (!isRunning) return Promise.reject(new Error('connect ENOENT'))
-      sent.push(addresses.join())
-      return Promise.resolve()
-    }),
+    filter: {
+      setOwnAddresses({ addresses }) {
+        if (!isRunning) return Promise.reject(new Error('connect ENOENT'))
+        sent.push(addresses.join())
+        return Promise.resolve()
+      },
+    },
     onResult: (error) => errors.push(error),
   })
   const change = async (...addresses: string[]) => {
@@ -75,13 +75,15 @@ test('speaker/own-address-client: a slow answer does not delay the next change',
     clock,
     isSynced: () => true,
     read: () => toInput(announced),
-    filter: receiveOwnAddresses(async ({ addresses }) => {
-      if (clock.now() < startedAt + 5000) {
-        await new Promise<void>((resolve) => clock.after(5000, resolve))
-        throw new Error('no answer within 5 s')
-      }
-      sent.push(addresses.join())
-    }),
+    filter: {
+      async setOwnAddresses({ addresses }) {
+        if (clock.now() < startedAt + 5000) {
+          await new Promise<void>((resolve) => clock.after(5000, resolve))
+          throw new Error('no answer within 5 s')
+        }
+        sent.push(addresses.join())
+      },
+    },
     onResult: () => undefined,
   })
   const startedAt = clock.now()
@@ -103,82 +105,46 @@ function setUp() {
   const state = {
     input: toInput([]),
     faults: [] as Fault[],
-    /** The last message in the process of the filter. */
-    latest: undefined as OwnAddresses | undefined,
     kernel: undefined as OwnAddresses | undefined,
-    renewedAt: clock.now(),
-    requests: [] as string[],
   }
-  const handle = async (toMessage: () => OwnAddresses | undefined, renews: boolean) => {
+  const setOwnAddresses = async (own: OwnAddresses) => {
     await new Promise<void>((resolve) => clock.after(100, resolve))
     const fault = state.faults.shift()
     if (fault === 'lostRequest') throw new Error(fault)
-    state.latest = toMessage()
-    if (!state.latest || fault === 'nftFails') throw new RequestFailed()
-    state.kernel = { ...state.latest, addresses: state.latest.addresses.toSorted() }
-    if (renews) state.renewedAt = clock.now()
+    if (fault === 'nftFails') throw new RequestFailed()
+    state.kernel = own
     if (fault) throw new Error(fault)
   }
   const trigger = sendOwnAddresses({
     clock,
     isSynced: () => true,
     read: () => state.input,
-    filter: {
-      setOwnAddresses(own) {
-        state.requests.push('all')
-        return handle(() => own, true)
-      },
-      changeOwnAddresses(changes) {
-        state.requests.push(`+${changes.added.join()} -${changes.removed.join()}`)
-        return handle(() => state.latest && applyAddressChanges(state.latest, changes), false)
-      },
-    },
+    filter: { setOwnAddresses },
     onResult: () => undefined,
   })
-  const change = async (input: OwnAddressesInput, waitMs = 1500) => {
+  const change = async (input: OwnAddressesInput, waitMs: number) => {
     state.input = input
     trigger()
     await flushPromises()
     await clock.advance(waitMs)
   }
-  return { clock, state, change }
+  return { state, change }
 }
 
-test('speaker/own-address-client: sends only the differences, unless more has changed, or the filter has restarted', async () => {
-  const { state, change } = setUp()
-  await change(toInput(['10.0.0.1', '10.0.0.2']))
-  await change(toInput(['10.0.0.3', '10.0.0.2']))
-  await change(toInput(['10.0.0.2', '10.0.0.3', '10.0.0.2']))
-  await change(toInput(['10.0.0.2'], ['10.0.0.0']))
-  state.latest = undefined
-  await change(toInput([], ['10.0.0.0']))
-  assert.deepEqual(state.requests, ['all', '+10.0.0.3 -10.0.0.1', 'all', '+ -10.0.0.2', 'all'])
-})
-
-test('speaker/own-address-client: differences do not postpone the renewal', async () => {
-  const { clock, state, change } = setUp()
-  for (let i = 0; i < 1000; i++) {
-    await change(toInput([`10.0.0.${i % 7}`]), 230)
-    assert.ok(clock.now() - state.renewedAt <= 61_200)
-  }
-})
-
-test('speaker/own-address-client: the kernel gets the plan after any changes, failures and restarts', async () => {
+test('speaker/own-address-client: the kernel gets the plan after any changes and failures', async () => {
   const step = fc.record({
     ips: fc.shuffledSubarray(['10.0.0.1', '10.0.0.2', '10.0.0.3', '2001:db8::1']),
     prefixes: fc.constantFrom([], [], [], ['10.0.0.0']),
     faults: fc.array(fc.constantFrom<Fault>('lostRequest', 'lostAnswer', 'nftFails'), {
       maxLength: 2,
     }),
-    restarts: fc.boolean(),
     waitMs: fc.constantFrom(0, 50, 1000, 10_000, 59_950),
   })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
       const { state, change } = setUp()
-      for (const { ips, prefixes, faults, restarts, waitMs } of steps) {
+      for (const { ips, prefixes, faults, waitMs } of steps) {
         state.faults = [...faults]
-        if (restarts) state.latest = undefined
         await change(toInput(ips, prefixes), waitMs)
         if (waitMs >= 10_000) assert.deepEqual(state.kernel, planOwnAddresses(state.input))
       }

@@ -1,16 +1,13 @@
 /**
  * Sends the connection filter the addresses that this node announces, so that it answers pings, and
- * refuses what no Service takes (core/data-path/rules/own-addresses.ts). If only addresses have come
- * or gone, it sends the differences. These renew nothing, so the whole message follows each minute.
+ * refuses what no Service takes (core/data-path/rules/own-addresses.ts).
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ConnectionFilter } from '../../adapters/http/connection-filter.ts'
-import { RequestFailed } from '../../adapters/http/local-request.ts'
 import { planOwnAddresses } from '../../core/data-path/plan/plan-own-addresses.ts'
 import type { OwnAddressesInput } from '../../core/data-path/plan/plan-own-addresses.ts'
 import { OWN_LIFETIME_S } from '../../core/data-path/rules/own-addresses.ts'
 import type { OwnAddresses } from '../../core/data-path/rules/own-addresses.ts'
-import { findChangedItems, haveSameItems } from '../../core/list-changes.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { Throttle } from '../throttle.ts'
@@ -40,15 +37,10 @@ export interface OwnAddressClientDeps {
    * `nft` reads the chains of kube-proxy whenever it starts.
    */
   readonly countServices?: () => number
-  readonly filter: Pick<ConnectionFilter, 'setOwnAddresses' | 'changeOwnAddresses'>
+  readonly filter: Pick<ConnectionFilter, 'setOwnAddresses'>
   /** Takes the error of the last attempt; undefined: it succeeded. */
   readonly onResult: (error: unknown) => void
 }
-
-const hasSameRest = (a: OwnAddresses, b: OwnAddresses): boolean =>
-  isDeepStrictEqual({ ...a, addresses: [] }, { ...b, addresses: [] })
-const isSame = (a: OwnAddresses, b: OwnAddresses | undefined): boolean =>
-  b !== undefined && haveSameItems(a.addresses, b.addresses) && hasSameRest(a, b)
 
 /** Returns a function to call when the result of `read` may have changed. */
 export function sendOwnAddresses(
@@ -58,39 +50,25 @@ export function sendOwnAddresses(
   /** The last message, also if it has failed. */
   let last: OwnAddresses | undefined
   /** True at the start, after a failure, and when the elements must be renewed. */
-  let needsAll = true
-  const sendChanges = async (before: OwnAddresses, own: OwnAddresses) => {
-    try {
-      await filter.changeOwnAddresses(findChangedItems(before.addresses, own.addresses))
-    } catch (error) {
-      if (!(error instanceof RequestFailed)) throw error
-      // The connection filter has restarted. Any other cause will show with the whole message.
-      await sendAll(own)
-    }
-  }
-  const sendAll = (own: OwnAddresses) => {
-    needsAll = false
-    timer.setDelay(REFRESH_MS)
-    return filter.setOwnAddresses(own)
-  }
+  let isDue = true
   const update = async () => {
     // Addresses that move together are reported one by one, and should need only one write.
     await Promise.resolve()
     if (!deps.isSynced()) return
     const [before, own] = [last, planOwnAddresses(read())]
     // Only changes count for the rate limit, so that a refresh does not delay the next change.
-    if (!isSame(own, before)) {
+    if (!isDeepStrictEqual(own, before)) {
       const added = own.addresses.length - (before ?? own).addresses.length
       updates.charge(costOfTable(deps.countServices?.() ?? 0, added))
-    } else if (!needsAll) return
+    } else if (!isDue) return
     last = own
+    isDue = false
+    timer.setDelay(REFRESH_MS)
     try {
-      await (before && !needsAll && hasSameRest(before, own)
-        ? sendChanges(before, own)
-        : sendAll(own))
+      await filter.setOwnAddresses(own)
       onResult(undefined)
     } catch (error) {
-      needsAll = true
+      isDue = true
       timer.setDelay(RETRY_MS)
       onResult(error)
     }
@@ -100,7 +78,7 @@ export function sendOwnAddresses(
     budget: TABLE_WRITES,
   })
   const timer = new DeadlineTimer(clock, () => {
-    needsAll = true
+    isDue = true
     updates.trigger()
   })
   return (change) => (change?.canWait ? updates.triggerSoon() : updates.trigger())

@@ -12,7 +12,7 @@ import * as z from 'zod'
 import { formatRange, parseAddressOrRange } from '../../net/ip-range.ts'
 import { egressChain, egressElements, egressSource } from './egress.ts'
 import { canonical, interfaceName, ipAddress } from '../message-values.ts'
-import { FAMILIES, addressSet, changeElements, interfaceSet, isOf, replacePart } from './tables.ts'
+import { FAMILIES, addressSet, interfaceSet, isOf, replacePart } from './tables.ts'
 import type { Chain, Elements, Family } from './tables.ts'
 
 /** The elements last so long that two refreshes may be late. */
@@ -42,28 +42,6 @@ export const ownAddresses = z.strictObject({
   cluster: z.array(prefix).readonly(),
 })
 export type OwnAddresses = Readonly<z.infer<typeof ownAddresses>>
-
-/** Differences to the `addresses` of the last message. They renew no other element. */
-export const addressChanges = z.strictObject({
-  added: z.array(ipAddress).readonly(),
-  removed: z.array(ipAddress).readonly(),
-})
-export type AddressChanges = Readonly<z.infer<typeof addressChanges>>
-
-/** The result shares all other fields with `own`. */
-export function applyAddressChanges(own: OwnAddresses, changes: AddressChanges): OwnAddresses {
-  const replaced = new Set([...changes.removed, ...changes.added])
-  return {
-    ...own,
-    addresses: own.addresses.filter((ip) => !replaced.has(ip)).concat(changes.added),
-  }
-}
-
-/** Returns a script that changes only these elements. The kernel refuses it if a removed one has expired. */
-export const buildAddressChanges = ({ added, removed }: AddressChanges): string =>
-  FAMILIES.map((it) =>
-    changeElements(it.family, ownSet(it, removed).values, ownSet(it, added)),
-  ).join('')
 
 export const buildOwnAddresses = (own: OwnAddresses): string =>
   FAMILIES.map((family) =>
@@ -133,12 +111,9 @@ function chainsOf(ipFamily: Family, own: OwnAddresses): Chain[] {
   ]
 }
 
-const ownSet = (ipFamily: Family, addresses: readonly string[]): Elements =>
-  addressSet(ipFamily, 'own-addresses', addresses, OWN_LIFETIME_S)
-
 function elementsOf(ipFamily: Family, own: OwnAddresses): Elements[] {
   return [
-    ownSet(ipFamily, own.addresses),
+    addressSet(ipFamily, 'own-addresses', own.addresses, OWN_LIFETIME_S),
     {
       ...addressSet(ipFamily, 'own-prefixes', own.prefixes, OWN_LIFETIME_S),
       type: `type ${ipFamily.address}; flags interval, timeout;`,

@@ -81,7 +81,6 @@ function openHost(): Host {
       changeRoutes: (changes) => put(changes).then(() => ACCEPTED),
       fetchCounters: () => answer(NO_FAILURES),
       setOwnAddresses: put,
-      changeOwnAddresses: put,
       removeTable: () => put({}),
       fetchRoutes: () => answer({ previous: {}, buckets: {}, senders: {} }),
       testNodes: (reached) => answer({ reached, dropped: [] }),

@@ -16,11 +16,7 @@ import {
 } from '../../../../src/core/data-path/rules/moved-connections.ts'
 import { TEST_WAITS_MS } from '../../../../src/core/data-path/rules/network-test.ts'
 import { OWN_LIFETIME_S } from '../../../../src/core/data-path/rules/own-addresses.ts'
-import { applyAddressChanges } from '../../../../src/core/data-path/rules/own-addresses.ts'
-import type {
-  AddressChanges,
-  OwnAddresses,
-} from '../../../../src/core/data-path/rules/own-addresses.ts'
+import type { OwnAddresses } from '../../../../src/core/data-path/rules/own-addresses.ts'
 import type { StoredRoutes } from '../../../../src/core/data-path/rules/stored-routes.ts'
 import { LIFETIME_S } from '../../../../src/core/data-path/rules/tables.ts'
 import { ACCEPTED, NO_FAILURES } from '../../../fakes/forwarding-state.ts'
@@ -167,10 +163,6 @@ export class DataPath {
       fetchCounters: () => request(() => ({ ...NO_FAILURES, ...this.deadlines.counters })),
       removeTable: () => request(() => void (this.#table = this.#allNodes = undefined)),
       setOwnAddresses: (own) => request(() => this.#setOwn(own)),
-      changeOwnAddresses: async (changes) => {
-        if (!(await request(() => this.#changeOwn(changes))))
-          throw new RequestFailed('no addresses to change')
-      },
       fetchRoutes: () => request(() => this.#readRoutes()),
       async testNodes(addresses) {
         let reached = await request(() => addresses.filter(reaches))
@@ -223,13 +215,6 @@ export class DataPath {
       if (!isKept) this.lostSources.push({ pod, address, at: performance.now() })
     }
     this.#own = expiring(own, OWN_LIFETIME_S)
-  }
-
-  /** Renews no element. Returns false without own addresses. */
-  #changeOwn(changes: AddressChanges): boolean {
-    if (!this.#own || !this.own) return false
-    this.#own = { ...this.#own, value: applyAddressChanges(this.own, changes) }
-    return true
   }
 
   #readRoutes(): StoredRoutes {
