@@ -10,6 +10,7 @@ import { measureReports } from './reports.ts'
 import { measureReviews } from './reviews.ts'
 
 const LIMIT_MS = LIMITS.editWith500Nodes
+const NODES = 500
 const BGP_SERVICES = 100
 const NODES_IN_RACK = 20
 /** Name of the namespace, the pool and the advertisement. */
@@ -49,6 +50,7 @@ export async function bgpNodes(context: Context): Promise<void> {
   for (let i = 0; i < BGP_SERVICES; i++) await addService()
   await programs.start(BGP_SERVICES)
   await programs.measureService('one more Service', addService)
+  await programs.measure('a node joins', LIMIT_MS, () => cluster.addNodes(1))
   await programs.measure('all sessions go down or up', LIMIT_MS, (i) =>
     Promise.all(range(size).map((node) => setSessions(node, i % 2 === 1))),
   )
@@ -57,6 +59,7 @@ export async function bgpNodes(context: Context): Promise<void> {
   await measureReports(context, `${ROUTED}/service-0`)
 }
 
+/** Only the Services grow: the election ranks the nodes for each address, a product by design. */
 export async function allOptions(context: Context): Promise<void> {
   const { size, cluster, programs } = context
   const [{ objects }, { loop }] = [cluster, programs]
@@ -66,9 +69,9 @@ export async function allOptions(context: Context): Promise<void> {
     cluster.configure(kinds.L2_ADVERTISEMENTS, 'usual', {
       nodeSelectors: [0, 1 + (count % 2)].map((i) => ({ matchLabels: { zone: `zone-${i}` } })),
     })
-  await cluster.addNodes(size)
-  await objects.create(size, 10 * size)
-  await programs.start(10 * size)
+  await cluster.addNodes(NODES)
+  await objects.create(NODES, size)
+  await programs.start(size)
   const { controller, speaker } = programs.running
   await programs.measureService('one more Service', () => cluster.addService(OTHER_TENANT))
   await once('view and metrics are read', () => {
@@ -78,13 +81,13 @@ export async function allOptions(context: Context): Promise<void> {
   await once('a node joins', async () => {
     await cluster.addNodes(1)
     await loop.advance(1000)
-    speaker.gossip.send('members', range(size + 1))
+    speaker.gossip.send('members', range(NODES + 1))
   })
   await once('a node dies', async () => {
-    speaker.gossip.send('dead', { node: size, speakers: size + 1 })
-    speaker.gossip.send('members', range(size))
+    speaker.gossip.send('dead', { node: NODES, speakers: NODES + 1 })
+    speaker.gossip.send('members', range(NODES))
     await loop.advance(1000)
-    await objects.failNode(size)
+    await objects.failNode(NODES)
   })
   await once('a node is excluded', () => cluster.setNode(3, { labels: { [EXCLUDE_LABEL]: '' } }))
   await once('edited pool', () =>

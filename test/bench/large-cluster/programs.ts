@@ -79,7 +79,7 @@ export class Programs {
   }
 
   /**
-   * Measures in virtual time how long another tenant waits right after `edit`: for the address of
+   * Measures in virtual time how long another tenant waits, from `edit` on: for the address of
    * a new Service, and until the gossip thread has elected with the end of a pod.
    */
   async measureWaits(title: string, limitMs: number, edit: Change): Promise<void> {
@@ -93,9 +93,9 @@ export class Programs {
     }
     for (const [count, [what, wait]] of Object.entries(waits).entries()) {
       await this.#run(async () => {
+        const startedAt = this.loop.now()
         await edit(count)
         await this.loop.advance(HEAD_START_MS)
-        const startedAt = this.loop.now()
         await wait()
         figures.push({ title: `${title}: ${what} waits`, limitMs, ms: this.loop.now() - startedAt })
       })

@@ -15,9 +15,9 @@ import { servePlugin } from './plugin-server.ts'
 import type { Context } from './programs.ts'
 
 const BUILD = fileURLToPath(new URL('../../../tools/plugin.ts', import.meta.url))
-/** Prints the processor time of all threads, in ms. */
+/** Prints the processor time of the main thread, in ms. V8's helper threads work beside it. */
 const METER = `process.on('exit', () => {
-  const { user, system } = process.cpuUsage()
+  const { user, system } = process.threadCpuUsage()
   console.error((user + system) / 1000)
 })`
 

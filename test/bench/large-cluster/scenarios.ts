@@ -147,8 +147,8 @@ export const SCENARIOS = {
   shared: { size: 1000, title: 'Services on one address', run: shared },
   bgp: { size: 500, title: 'BGP nodes, two peers for each 20, and 100 Services', run: bgpNodes },
   nodes: {
-    size: 500,
-    title: 'nodes, and ten Services for each, with all options',
+    size: 5000,
+    title: 'Services that use all options, on 500 nodes',
     run: allOptions,
   },
 }
