@@ -8,12 +8,17 @@ import type { PoolUsage } from '../core/ipam/usage.ts'
 export interface MetricsInput {
   /** By pool. */
   readonly usage: ReadonlyMap<string, PoolUsage>
+  /** Keys of the displaced Services. */
+  readonly displaced: ReadonlySet<string>
   readonly config: ConfigCounts
   readonly isLeader: boolean
   readonly queued: { readonly services: number; readonly events: number }
   /** Count by reason since the start. */
   readonly droppedEvents: Readonly<Record<string, number>>
 }
+
+/** A typo in a pool can displace thousands. */
+const MAX_DISPLACED = 1000
 
 const poolMetric = (
   name: string,
@@ -73,6 +78,14 @@ export const CONTROLLER_FAMILIES: readonly MetricFamily<MetricsInput>[] = [
         [{ pool, family: 'ipv4' }, Number(exhausted[4])],
         [{ pool, family: 'ipv6' }, Number(exhausted[6])],
       ]),
+  },
+  {
+    name: 'bellwether_service_displaced',
+    type: 'gauge',
+    labels: ['service'],
+    help: `1 for each Service that has lost an address, and would return to it; at most ${MAX_DISPLACED} series`,
+    read: ({ displaced }) =>
+      [...displaced.values().take(MAX_DISPLACED)].map((service) => [{ service }, 1]),
   },
   ...CONFIG_FAMILIES,
   ...familiesOf<MetricsInput>('gauge', {

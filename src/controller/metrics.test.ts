@@ -22,7 +22,7 @@ async function samples(metrics: ControllerMetrics): Promise<Map<string, number>>
 function leader() {
   const metrics = new ControllerMetrics()
   metrics.setSources(SOURCES)
-  metrics.startTerm({ pending: 5 })
+  metrics.startTerm({ serviceWriter: { pending: 5 }, displaced: new Set(['shop/web']) })
   const usage = {
     services: 2,
     assigned: { 4: 2, 6: 1 },
@@ -49,6 +49,10 @@ test('metrics: exports the pool metrics of MetalLB with their names and label', 
   assert.equal(values.get('bellwether_pool_exhausted{pool="a",family="ipv4"}'), 1)
   const ipv6 = values.get('metallb_allocator_ipv6_addresses_total{pool="a"}') ?? 0
   assert.ok(ipv6 >= 2 ** 80)
+})
+
+test('metrics: names each displaced Service', async () => {
+  assert.equal((await samples(leader())).get('bellwether_service_displaced{service="shop/web"}'), 1)
 })
 
 test('metrics: drops the metrics of a deleted pool', async () => {

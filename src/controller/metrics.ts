@@ -16,6 +16,12 @@ export type WriteResult = 'ok' | 'conflict' | 'failed' | 'fenced'
 /** Seconds. One Service takes a few milliseconds, a thousand at once take seconds. */
 const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
 
+/** The Services of the present term. */
+interface TermServices {
+  readonly serviceWriter: { readonly pending: number }
+  readonly displaced: ReadonlySet<string>
+}
+
 /** Read at each scrape. */
 interface MetricSources {
   isLeader(): boolean
@@ -48,8 +54,8 @@ export class ControllerMetrics extends MetricSet<MetricsInput> {
   readonly #counts = { updates: 0, updateErrors: 0 }
   #config = { loaded: false, stale: false }
   #sources: MetricSources | undefined
-  /** Writer of the present term; undefined on standby. */
-  #services: { readonly pending: number } | undefined
+  /** Undefined on standby. */
+  #services: TermServices | undefined
   #getUsage: (() => MetricsInput['usage']) | undefined
 
   constructor() {
@@ -64,8 +70,7 @@ export class ControllerMetrics extends MetricSet<MetricsInput> {
     this.#sources = sources
   }
 
-  /** `services`: writer of the new term. */
-  startTerm(services: { readonly pending: number }): void {
+  startTerm(services: TermServices): void {
     this.#services = services
   }
 
@@ -108,10 +113,11 @@ export class ControllerMetrics extends MetricSet<MetricsInput> {
   async response(): Promise<HttpResponse> {
     const body = await this.render({
       usage: this.#getUsage?.() ?? new Map(),
+      displaced: this.#services?.displaced ?? new Set(),
       config: { ...this.#counts, ...(this.#services && this.#config) },
       isLeader: this.#sources?.isLeader() ?? false,
       queued: {
-        services: this.#services?.pending ?? 0,
+        services: this.#services?.serviceWriter.pending ?? 0,
         events: this.#sources?.queuedEvents() ?? 0,
       },
       droppedEvents: this.#sources?.droppedEvents() ?? {},

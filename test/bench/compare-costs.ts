@@ -1,7 +1,7 @@
 /** Time, memory and processor time that a load balancer takes. Rows about pods have one figure for each pod. */
 import { cpus } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import { ADDRESS_COUNT, ALL_NODES } from '../../src/core/config/annotations.ts'
+import { ADDRESS_COUNT, ALL_NODES, MAX_COUNT } from '../../src/core/config/annotations.ts'
 import type { Lab } from '../support/lab/lab.ts'
 import { serviceObject } from '../support/lab/product/services.ts'
 import { manyServices } from './many-services.ts'
@@ -98,6 +98,7 @@ export async function measureAllNodesCost(lab: Lab, namespace: string): Promise<
   const names = Array.from({ length: 7 }, (_, i) => `all-nodes-${i}`)
   const annotations = { [ADDRESS_COUNT]: '16', [ALL_NODES]: 'true' }
   const options = { annotations, spec: { externalTrafficPolicy: 'Local' } }
+  await lab.kubectl('annotate', 'ipaddresspools', '-A', '--all', '--overwrite', `${MAX_COUNT}=16`)
   for (const name of names) await lab.apply(serviceObject(namespace, name, options))
   await delay(MEASURE_MS)
   const seconds = timePer(1000)

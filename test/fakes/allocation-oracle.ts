@@ -94,14 +94,14 @@ export function mayBeginToShare(a: Service, b: Service, isSeparated: boolean): b
 }
 
 /**
- * Returns the addresses that the Service must get. `retained`: since a Service of this name was deleted; `former`: what it has
- * had, the most recent first; `givenUp`: those of them that it gets only as a new Service would.
+ * Returns the addresses that the Service must get. `retained`: since a Service of this name was deleted; `own`: those that
+ * it returns to; `former`: those that it only prefers in the pool that a new Service would get, the most recent first.
  */
 export function expectedIps(
   state: AllocationState,
   service: Service,
   retained: readonly string[],
-  { former, givenUp }: Readonly<Record<'former' | 'givenUp', readonly string[]>>,
+  { own, former }: Readonly<Record<'own' | 'former', readonly string[]>>,
 ): readonly string[] {
   const { pools, holders, deleted, separated, reserved, externalIps, nodes, namespaceLabels } =
     state
@@ -154,7 +154,9 @@ export function expectedIps(
       ordinary.find((ip) => !state.remembered.includes(ip)) ??
       state.remembered.find((ip) => ordinary.includes(ip)) ??
       ordinary[0]
-    if (preferred !== undefined || !allowsUsed) return preferred
+    const isAsGood = (ip: string) =>
+      ordinary.includes(ip) && (isShared(ip) || !ordinary.some(isShared))
+    if (preferred !== undefined || !allowsUsed) return former.find(isAsGood) ?? preferred
     const externalIp = free.find((ip) => externalIps.has(ip) && !nodes.has(ip))
     const all = addressesOf(pool).filter((ip) => familyOf(ip) === family)
     return externalIp ?? (all.every((ip) => nodes.has(ip)) ? free[0] : undefined)
@@ -241,20 +243,17 @@ export function expectedIps(
     const apart = wanted.flatMap((family) => firstIn(usable, family, allowsUsed) ?? [])
     return apart.length === wanted.length && requestedPool === '' ? apart : []
   }
-  const isOffered = (ip: string) =>
-    usable.some((pool) => freeIn(pool, familyOf(ip)).includes(ip)) && isOrdinary(ip)
   const isOfNodes = (ip: string) =>
     pools.some((pool) => {
       const all = addressesOf(pool).filter((it) => familyOf(it) === familyOf(ip))
       return all.includes(ip) && all.every((it) => nodes.has(it))
     })
-  const again = former.filter(
+  const again = own.filter(
     (ip) =>
       hasFamily(ip) &&
       allowed([ip]) &&
       isRequestedPool(ip) &&
-      (!state.answered.has(ip) || isOfNodes(ip)) &&
-      (!givenUp.includes(ip) || isOffered(ip)),
+      (!state.answered.has(ip) || isOfNodes(ip)),
   )
   const findSecond = (first: readonly string[], family: Family) => {
     const pool = poolWith(first)

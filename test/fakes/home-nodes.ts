@@ -8,6 +8,7 @@ import {
   SERVICE_L2_STATUSES,
 } from '../../src/ports/resources.ts'
 import { FakeController, ingressOf } from './controller.ts'
+import { ANY_COUNT } from './services.ts'
 
 const namespace = 'metallb-system'
 
@@ -85,7 +86,7 @@ export async function startWithNodes(
 ): Promise<ControllerWithNodes> {
   const it = new ControllerWithNodes()
   await it.namespace('d')
-  await it.pool('p', { addresses: ['10.0.0.0/16'] })
+  await it.pool('p', { addresses: ['10.0.0.0/16'] }, ANY_COUNT)
   for (const name of ['w1', 'w2', 'w3']) await it.addNode(name)
   await prepare(it)
   it.start()

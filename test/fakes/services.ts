@@ -15,13 +15,16 @@ export const ip = (text: string): Ip => {
   return parsed
 }
 
+/** Lets Services of a pool have as many addresses as they request. */
+export const ANY_COUNT = { 'bellwether.io/max-address-count': '16' } as const
+
 /** Parses `{ name: [addresses, spec?] }`. `labels`: by name of the pool. */
 export function pools(
   specs: Readonly<Record<string, readonly [readonly string[], object?]>>,
   labels: Readonly<Record<string, Labels>> = {},
 ): ReadonlyMap<string, Pool> {
   const objects = Object.entries(specs).map(([name, [addresses, spec]]) => ({
-    metadata: { name, labels: labels[name] },
+    metadata: { name, labels: labels[name], annotations: ANY_COUNT },
     spec: { addresses, ...spec },
   }))
   const parsed = parseConfig({ pools: objects, l2Advertisements: [] })

@@ -33,10 +33,12 @@ export const sharingStep = fc.oneof(
 )
 export type SharingStep = typeof sharingStep extends fc.Arbitrary<infer T> ? T : never
 
+const OPTIONS = { ...RETAIN, 'bellwether.io/max-address-count': '16' }
+
 export async function startWithPools(): Promise<FakeController> {
   const it = await startController({
-    p: [{ addresses: RANGES.large }, RETAIN],
-    q: [{ addresses: ['10.0.1.1/32'], autoAssign: false }, RETAIN],
+    p: [{ addresses: RANGES.large }, OPTIONS],
+    q: [{ addresses: ['10.0.1.1/32'], autoAssign: false }, OPTIONS],
   })
   await it.speaker('w1')
   return it
@@ -44,7 +46,11 @@ export async function startWithPools(): Promise<FakeController> {
 
 export async function applyStep(it: FakeController, step: SharingStep): Promise<void> {
   if ('size' in step) {
-    return it.pool('p', { addresses: RANGES[step.size], avoidBuggyIPs: step.avoidBuggyIPs }, RETAIN)
+    return it.pool(
+      'p',
+      { addresses: RANGES[step.size], avoidBuggyIPs: step.avoidBuggyIPs },
+      OPTIONS,
+    )
   }
   if ('deleted' in step) return it.deleteService(step.deleted)
   const spec = {

@@ -4,11 +4,12 @@ import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../../src/core/config/a
 import type { Labels } from '../../src/core/config/label-selector.ts'
 import type { Service } from '../../src/core/config/model.ts'
 import { parsePoolOptions } from '../../src/core/config/parse/pool-annotations.ts'
+import { formatRequest } from '../../src/core/ipam/address-request.ts'
 import { Allocator } from '../../src/core/ipam/allocator.ts'
 import { converge } from '../../src/core/ipam/decision/converge.ts'
 import { EXCHANGED } from '../../src/core/ipam/decision/exchange.ts'
 import { formerFirst } from '../../src/core/ipam/decision/decision-order.ts'
-import { catchUp, listRecorded } from '../../src/core/ipam/history/former-addresses.ts'
+import { catchUp } from '../../src/core/ipam/history/former-addresses.ts'
 import { AGAIN, giveBack } from '../../src/core/ipam/decision/give-back.ts'
 import { recordOf } from '../../src/core/ipam/stored/stored-addresses.ts'
 import { holdOf } from '../../src/core/ipam/ledger/ledger.ts'
@@ -334,15 +335,20 @@ export class SimulatedCluster {
     // The naive allocator has no memory: it takes the record, and the own addresses that return, from the real one.
     const allocator = this.#allocator
     const current = allocator.ledger.allocation(service.key)
-    const record = catchUp(recordOf(allocator, service, this.#now), current?.ips ?? [], this.#now)
+    const record = catchUp(
+      recordOf(allocator, service, this.#now),
+      current?.ips ?? [],
+      formatRequest(service),
+      this.#now,
+    )
     const returned = giveBack(allocator, service, record, current)?.ips.map(formatIp)
     return expectedIps(
       situation,
       { ...service, ...(returned && withAddresses(returned)) },
       retained,
       {
-        former: listRecorded(record).map(formatIp),
-        givenUp: record.givenUp.map(formatIp),
+        own: record.own.map(formatIp),
+        former: record.former.map(formatIp),
       },
     )
   }

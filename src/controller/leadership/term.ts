@@ -77,7 +77,7 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
   const peerStatuses = writePeerStatuses(deps, namespace, (sessions) =>
     openElb?.statuses.update({ sessions }),
   )
-  metrics.startTerm(reconciler.serviceWriter)
+  metrics.startTerm(reconciler)
   if (!signal.aborted) await once(signal, 'abort')
   backlog.flushAll()
   await withTimeout(

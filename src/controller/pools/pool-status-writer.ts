@@ -17,7 +17,7 @@ import type { DesiredPoolStatus } from './pool-status.ts'
 const MIN_INTERVAL_MS = 200
 /** The same thread renews the Lease. */
 const MAX_POOLS_PER_TURN = 100
-/** No decision reads the counts of a status. While only they change, a pool gets this many writes per second, after a burst. */
+/** No decision reads the counts of a status. While only they and the deleted Services change, a pool gets this many writes per second, after a burst. */
 const COUNT_WRITES = { perSecond: 0.2, burst: 10 }
 const NO_COUNTS = {
   assignedIPv4: 0,
@@ -25,6 +25,7 @@ const NO_COUNTS = {
   availableIPv4: 0,
   availableIPv6: 0,
   usage: {},
+  deleted: [],
 }
 
 /** Access to the pools, by name. */
@@ -170,6 +171,7 @@ function buildPatch(object: KubeObject, { condition, ...status }: DesiredPoolSta
       ? previous.lastTransitionTime
       : new Date().toISOString()
   return {
+    deleted: null,
     holders: null,
     holdersOmitted: null,
     retained: null,

@@ -11,6 +11,7 @@ const RIGHT = { addresses: ['192.0.2.10-192.0.2.99'] }
 const TYPO = { addresses: ['192.0.22.10-192.0.22.99'] }
 const PUBLIC = { addresses: ['198.51.100.10-198.51.100.99'] }
 const BEFORE = { b: ['192.0.2.13'], c: ['192.0.2.12'], d: ['192.0.2.11'] }
+const HOURS_MS = 23 * 3_600_000
 const DAYS_MS = 3 * 86_400_000
 
 /** The addresses follow neither the age nor the names of the Services. */
@@ -72,7 +73,7 @@ test('former: they also come first if the mistyped range was full', async () => 
   const full = { addresses: ['192.0.2.11-192.0.2.13'] }
   const it = await start(full)
   await it.pool('lan', { addresses: ['192.0.22.11-192.0.22.13'] })
-  await pass(it, DAYS_MS)
+  await pass(it, HOURS_MS)
   await it.service('a')
   await it.pool('lan', full)
   await pass(it, DAYS_MS)
@@ -134,12 +135,12 @@ for (const [what, reason, set] of [
     return { it, moved }
   }
 
-  test(`former: a Service that ${what} has moved returns in the first minute`, async () => {
-    await expectAddresses((await lose(30_000)).it, { web: ['192.0.2.0'] })
+  test(`former: a Service that ${what} has moved returns within a day`, async () => {
+    await expectAddresses((await lose(HOURS_MS)).it, { web: ['192.0.2.0'] })
   })
 
-  test(`former: later, a Service that ${what} has moved stays, and its Warning says how it returns`, async () => {
-    const { it, moved } = await lose(120_000)
+  test(`former: later, a Service that ${what} has moved stays, and can request its former address`, async () => {
+    const { it, moved } = await lose(DAYS_MS)
     await it.service('new')
     await it.waitUntilIdle()
     const { web, new: other } = await it.addresses()
@@ -147,7 +148,7 @@ for (const [what, reason, set] of [
     assert.notDeepEqual(other, ['192.0.2.0'])
     assert.equal(
       it.warnings.get('web'),
-      `lost 192.0.2.0: ${reason}. Correct this if it is a mistake, and the Service gets it back. If it has had another address for 60 s that stays valid, also annotate Service d/web with metallb.io/loadBalancerIPs=192.0.2.0`,
+      `lost 192.0.2.0: ${reason}. Correct the cause if it is a mistake, and the Service returns; or accept the change: kubectl -n d annotate --overwrite service web metallb.io/loadBalancerIPs=${web?.join()}`,
     )
     await it.service('web', {}, requestIps('192.0.2.0'))
     await expectAddresses(it, { web: ['192.0.2.0'], new: other })

@@ -29,8 +29,19 @@ test('pool-limits: a Service gets and keeps only as many addresses as the pool a
     ],
   )
   assert.equal(await countWith({ [MAX]: 'three' }), 2, 'a wrong limit neither gives nor takes')
-  assert.equal(await countWith({}), 16)
+  assert.equal(await countWith({}), 2, 'nor does a missing one')
+  assert.equal(await countWith({ [MAX]: '16' }), 16)
   assert.equal(await countWith({ [MAX]: '1' }), 1)
+})
+
+test('pool-limits: without a limit, neither a request nor a forged record gives additional addresses', async () => {
+  const it = await startController({ p: [POOL] })
+  const record = JSON.stringify({ service: 'd/web', addresses: ['10.0.0.4', '10.0.0.5'] })
+  const annotations = { ...GREEDY.annotations, 'bellwether.io/previous-addresses': record }
+  await it.service('web', {}, { annotations })
+  await it.waitUntilIdle()
+  assert.deepEqual(await it.addresses(), { web: ['10.0.0.4'] })
+  assert.match(it.warnings.get('web') ?? '', /allows only 1 of 16 addresses/)
 })
 
 test('pool-limits: forged previous addresses do not exceed the limit, nor does a wrong count', async () => {

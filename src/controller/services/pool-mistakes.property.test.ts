@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { flushPromises } from '../../../test/fakes/clock.ts'
+import { ANY_COUNT } from '../../../test/fakes/services.ts'
 import { startController } from '../../../test/fakes/controller.ts'
 import type { FakeController } from '../../../test/fakes/controller.ts'
 import { GIVE_BACK_MS } from '../../core/ipam/history/former-addresses.ts'
@@ -46,7 +47,7 @@ async function setPool(it: FakeController, name: Name, kind?: Mistake['kind']): 
   }
   if (kind !== 'rename') await it.deletePool(`${name}2`)
   if (kind === 'delete' || kind === 'rename') await it.deletePool(name)
-  if (kind !== 'delete') await it.pool(kind === 'rename' ? `${name}2` : name, spec)
+  if (kind !== 'delete') await it.pool(kind === 'rename' ? `${name}2` : name, spec, ANY_COUNT)
 }
 
 const isRight = (ip: string) => /^(10\.0\.|fd00::)/.test(ip)

@@ -5,6 +5,7 @@ import { startController } from '../../../test/fakes/controller.ts'
 import { ALLOCATED_FROM_POOL } from '../../core/config/annotations.ts'
 import { ApiError } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
+import { ANY_COUNT } from '../../../test/fakes/services.ts'
 
 const small = { addresses: ['10.0.0.0/30'] }
 
@@ -218,7 +219,7 @@ test('reconciler: forgets the previous address of a Service that is no LoadBalan
     for (const ms of [0, 6000]) await it.clock.advance(ms)
     const annotation = async () =>
       (await it.serviceObject('s'))?.metadata.annotations?.['bellwether.io/previous-addresses']
-    assert.equal(await annotation(), '{"service":"d/s","addresses":["10.0.0.0"]}')
+    assert.equal(await annotation(), '{"service":"d/s","addresses":["10.0.0.0"],"request":""}')
     const spec = { type: 'ClusterIP' }
     const metadata = removesAnnotations ? { annotations: null } : {}
     await it.cluster.patch(SERVICES, { namespace: 'd', name: 's' }, { metadata, spec })
@@ -251,7 +252,10 @@ test('tenants: thousands of Services on one address, or with long sharing rules,
 })
 
 test('reconciler: several addresses of each family come from the pool of that family', async () => {
-  const it = await startController({ v4: [small], v6: [{ addresses: ['fd00::1-fd00::4'] }] })
+  const it = await startController({
+    v4: [small, ANY_COUNT],
+    v6: [{ addresses: ['fd00::1-fd00::4'] }, ANY_COUNT],
+  })
   await it.speaker('w1', false)
   const spec = { ipFamilyPolicy: 'RequireDualStack', clusterIPs: ['10.96.0.7', 'fd96::7'] }
   await it.service('s', spec, { annotations: { 'bellwether.io/address-count': '2' } })

@@ -64,7 +64,7 @@ for (const [what, ms, others, reinstall] of [
     const annotations = (await it.serviceObject('a'))?.metadata.annotations
     const { 'bellwether.io/previous-addresses': record = '', ...rest } = annotations ?? {}
     assert.deepEqual(rest, { 'metallb.io/ip-allocated-from-pool': 'renamed' })
-    assert.match(record, /"addresses":\["10.0.0.1"\](,"former":.*)?}$/)
+    assert.match(record, /"addresses":\["10.0.0.1"\](,"givenUp":.*)?}$/)
   })
 }
 
@@ -79,7 +79,7 @@ test('unchanged: Services of a pool that stays deleted lose their addresses', as
   await it.clock.advance(60_000)
   await it.waitUntilIdle()
   assert.deepEqual((await it.serviceObject('s'))?.metadata.annotations, {
-    'bellwether.io/previous-addresses': '{"service":"d/s","addresses":["10.0.0.0"]}',
+    'bellwether.io/previous-addresses': '{"service":"d/s","addresses":["10.0.0.0"],"request":""}',
   })
 })
 

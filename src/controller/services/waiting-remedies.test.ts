@@ -175,13 +175,25 @@ test('waiting: a holder that stays counts before one that is being deleted', asy
   assert.equal(explained, warning)
 })
 
-test('waiting: a retained address, which the pool releases later', async () => {
+test('waiting: a retained address, which the pool can release', async () => {
   const options = { 'bellwether.io/retain-addresses': '1d' }
   const it = await setUp({ options, holder: { namespace: 'other' } })
   await it.cluster.delete(SERVICES, { namespace: 'other', name: 'holder' })
   await it.service('web', {}, { annotations: requesting(IP) })
   const [warning] = await readRemedies(it)
-  assert.ok(warning.startsWith(`${ANOTHER}, or wait until the pool no longer retains it`), warning)
+  const key = 'bellwether.io/release-addresses'
+  assert.equal(warning, `${ANOTHER}, or add ${IP} to the annotation ${key} of IPAddressPool p`)
+  await it.pool('p', {}, { ...options, [key]: IP })
+  await it.waitUntilIdle()
+  assert.deepEqual((await it.addresses())['web'], [IP])
+})
+
+test('waiting: the holder should not be deleted if its address would then be retained', async () => {
+  const options = { 'bellwether.io/retain-addresses': '1d' }
+  const it = await setUp({ options, holder: { namespace: 'other' } })
+  await it.service('web', {}, { annotations: requesting(IP) })
+  const remedy = `${ANOTHER}, or request another one for Service other/holder`
+  assert.deepEqual(await readRemedies(it), [remedy, remedy])
 })
 
 test('waiting: an address in two pools', async () => {

@@ -9,6 +9,7 @@ import { ANNOTATION_ROWS } from '../../core/config/annotations.ts'
 import type { Labels } from '../../core/config/label-selector.ts'
 import { parsePool } from '../../core/config/parse/pool.ts'
 import { IP_ADDRESS_POOLS } from '../../ports/resources.ts'
+import { ANY_COUNT } from '../../../test/fakes/services.ts'
 
 const POOL = { addresses: ['10.0.0.0/29'] }
 const THREE = ['10.0.0.0', '10.0.0.1', '10.0.0.2']
@@ -41,10 +42,10 @@ for (const [key, { kinds, value, formerKey = key }] of ANNOTATION_ROWS) {
   if (!value.ifWrong || !(isOfPool || kinds.includes('Service'))) continue
   for (const written of new Set([key, formerKey])) {
     test(`wrong-annotations: ${written} causes an event, and no Service loses an address`, async () => {
-      const it = await startController({ p: [POOL] })
+      const it = await startController({ p: [POOL, ANY_COUNT] })
       await apply(it, 'web', COUNT)
       const wrong = { [written]: '?!' }
-      if (isOfPool) await it.pool('p', POOL, wrong)
+      if (isOfPool) await it.pool('p', POOL, { ...ANY_COUNT, ...wrong })
       await apply(it, 'web', { ...COUNT, ...(!isOfPool && wrong) })
       assert.deepEqual(await it.addresses(), { web: THREE })
       assert.match(it.events.join('\n'), /expected .*, got "\?!"/)
@@ -55,7 +56,7 @@ for (const [key, { kinds, value, formerKey = key }] of ANNOTATION_ROWS) {
 }
 
 test('wrong-annotations: count.yaml keeps its addresses with count.next.yaml, until the number is valid', async () => {
-  const it = await startController({ p: [POOL] })
+  const it = await startController({ p: [POOL, ANY_COUNT] })
   const { annotations } = readInput('count.next.yaml').metadata
   await apply(it, 'web', readInput('count.yaml').metadata.annotations)
   await apply(it, 'web', annotations)
@@ -69,7 +70,7 @@ test('wrong-annotations: count.yaml keeps its addresses with count.next.yaml, un
 })
 
 test('wrong-annotations: switches.yaml gets an event only for the unknown word', async () => {
-  const it = await startController({ p: [POOL] })
+  const it = await startController({ p: [POOL, ANY_COUNT] })
   await apply(it, 'web', readInput('switches.yaml').metadata.annotations)
   assert.deepEqual(
     eventsOf(it, 'invalidAnnotation').map((text) => text.split('. ')[0]),
@@ -80,7 +81,7 @@ test('wrong-annotations: switches.yaml gets an event only for the unknown word',
 })
 
 test('wrong-annotations: misspelt-key.yaml gets the right key', async () => {
-  const it = await startController({ p: [POOL] })
+  const it = await startController({ p: [POOL, ANY_COUNT] })
   await apply(it, 'web', readInput('misspelt-key.yaml').metadata.annotations)
   assert.match(
     eventsOf(it, 'unknownAnnotation').join(),
@@ -123,11 +124,15 @@ test('wrong-annotations: with a wrong retain-addresses, retained addresses stay 
   it.kill()
   await it.deleteService('unseen')
   await restart(it)
-  for (const name of ['a', 'b', 'back']) await apply(it, name, {})
-  assert.deepEqual(await it.addresses(), { a: ['10.0.0.2'], b: ['10.0.0.3'], back: ['10.0.0.0'] })
+  const retained = (await it.poolStatus('p'))['retained'] as { service: string }[]
+  assert.deepEqual(
+    retained.map(({ service }) => service),
+    ['d/back', 'd/gone'],
+  )
+  for (const name of ['a', 'back']) await apply(it, name, {})
+  assert.deepEqual(await it.addresses(), { a: ['10.0.0.3'], back: ['10.0.0.0'] })
   await it.clock.advance(3_600_000)
-  await apply(it, 'last', {})
-  assert.deepEqual((await it.addresses())['last'], ['10.0.0.1'])
+  assert.deepEqual((await it.poolStatus('p'))['retained'], [])
 })
 
 test('wrong-annotations: an address in a wrong entry of reserved-addresses stays reserved', async () => {

@@ -40,6 +40,7 @@ export const ADDRESS_COUNT = 'bellwether.io/address-count'
 export const EGRESS = 'bellwether.io/egress'
 export const UDP_FORWARDING = 'bellwether.io/udp-forwarding'
 export const RESERVED_ADDRESSES = 'bellwether.io/reserved-addresses'
+export const RELEASE_ADDRESSES = 'bellwether.io/release-addresses'
 export const PREFIX_FROM = 'bellwether.io/prefix-from'
 export const MAX_COUNT = 'bellwether.io/max-address-count'
 export const ALLOW_EGRESS = 'bellwether.io/allow-egress'
@@ -131,6 +132,11 @@ export const ANNOTATIONS = {
       'how long the pool keeps the addresses of a deleted Service for a new Service of the same name, such as `10min`, `12h` or `2d`',
     formerKey: 'bellwether.io/keep-addresses',
   },
+  [RELEASE_ADDRESSES]: {
+    kinds: ['IPAddressPool'],
+    value: values.RANGES,
+    meaning: 'addresses and ranges that the pool does not retain, also if it has done so until now',
+  },
   'bellwether.io/warn-at-usage': {
     kinds: ['IPAddressPool'],
     value: values.PERCENTAGES,
@@ -157,7 +163,8 @@ export const ANNOTATIONS = {
   [MAX_COUNT]: {
     kinds: ['IPAddressPool'],
     value: values.COUNT,
-    meaning: 'highest `address-count` of a Service in this pool, 1 to 16',
+    meaning:
+      'highest `address-count` of a Service in this pool, 1 to 16. Without it, no Service gets additional addresses',
   },
   [ALLOW_EGRESS]: {
     kinds: ['IPAddressPool'],

@@ -60,6 +60,14 @@ export function parseAddressRequest(service: Service): ParsedAddressRequest {
   }
 }
 
+/** Returns a short text that differs when the Service asks for other addresses: `pool,10.0.0.1`. Undefined: the request is invalid. */
+export function formatRequest(service: Service): string | undefined {
+  const ips = parseRequestedIps(service)
+  if (typeof ips === 'string') return undefined
+  const pool = readAnnotation(service.annotations, ADDRESS_POOL) ?? ''
+  return [pool.slice(0, 253), ...ips.map(formatIp).sort()].join()
+}
+
 /** With PreferDualStack, the same request also fits a cluster with one family. */
 function withoutMissingFamily(service: Service, ips: readonly Ip[]): readonly Ip[] {
   if (service.ipFamilyPolicy !== 'PreferDualStack') return ips

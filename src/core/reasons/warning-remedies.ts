@@ -21,7 +21,8 @@ export const WARNING_REMEDIES: Readonly<Record<string, FindRemedy>> = {
   unknownAnnotation: correctAnnotation,
   invalidAnnotation: correctAnnotation,
   InvalidAnnotation: correctAnnotation,
-  ForbiddenByPool: (it) => `change this annotation of ${it}, or request another pool`,
+  ForbiddenByPool: (it) =>
+    `change this annotation of ${it} or that of the pool, or request another pool`,
   MixedAnnotations: (it) => `remove one of these annotations from ${it}`,
   NodeProxyUnsupported: (it) => `remove this annotation from ${it}`,
   HomeNodeRejected: () =>

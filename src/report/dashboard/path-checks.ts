@@ -41,6 +41,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['pools', { step: 'address', hasDetails: true }],
   ['sharing', { step: 'address' }],
   ['address', { step: 'address' }],
+  ['displaced', { step: 'address' }],
   ['pool limits', { step: 'address' }],
   ['warnings', { step: 'address' }],
   ['advertisement', { step: 'address', hasDetails: true }],

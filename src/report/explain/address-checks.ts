@@ -20,6 +20,7 @@ import { simulateAllocation } from '../snapshot/allocator.ts'
 import type { ServiceObject } from '../snapshot/service-object.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
 import type { Snapshot } from '../snapshot/snapshot.ts'
+import { checkDisplaced } from './displaced-check.ts'
 import { checkSharing } from './sharing-check.ts'
 
 export function checkAddress(
@@ -47,10 +48,11 @@ export function checkAddress(
     ips: service.ips,
   }
   const fix: FindFix = (obstacle) => decided ?? findFix(allocator.ledger, waiting, [obstacle])
-  if (!parsed.ok) return { pools: error(parsed.problem, fix(parsed)), address }
+  const displaced = checkDisplaced(index, service, result)
+  if (!parsed.ok) return { pools: error(parsed.problem, fix(parsed)), address, displaced }
   const { request } = parsed
   const sharing = checkSharing(index, service, request, decided, onlyProblems)
-  if (onlyProblems && address.status === 'ok') return { sharing, address }
+  if (onlyProblems && address.status === 'ok') return { sharing, address, displaced }
   const check = request.ips.length > 0 ? checkRequestedIps : checkPools
   const pools = check(snapshot, service, request, fix, onlyProblems)
   // Only a Service that needs another address needs a pool: it keeps that of a pool that is taken out of use.
@@ -59,6 +61,7 @@ export function checkAddress(
     pools: isKept ? ok(`${pools.text}, but it keeps its address`, pools.details) : pools,
     sharing,
     address,
+    displaced,
   }
 }
 

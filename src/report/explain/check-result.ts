@@ -44,6 +44,7 @@ const STANDING: readonly string[] = [
   ...Object.values(WARNING_CHECKS),
   'warnings',
   'network policies',
+  'displaced',
 ]
 
 /** Returns the first problem, and all others that need another change. */
@@ -51,8 +52,10 @@ export function listProblems(results: readonly CheckResult[]): readonly FailedCh
   const failed = results.filter((it): it is FailedCheck => it.fix !== undefined)
   const first = firstProblem(failed)
   if (!first) return []
+  // A displaced Service has lost its clients, whatever else is wrong.
   const isConsequence = ({ name }: FailedCheck) =>
-    first.status === 'warning' && (STANDING.includes(name) || STANDING.includes(first.name))
+    name === 'displaced' ||
+    (first.status === 'warning' && (STANDING.includes(name) || STANDING.includes(first.name)))
       ? false
       : !INDEPENDENT.includes(first.name) || !INDEPENDENT.includes(name)
   return [first, ...failed.filter((it) => it !== first && !isConsequence(it))]

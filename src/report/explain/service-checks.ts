@@ -120,7 +120,7 @@ export const checkAnnotations = (
 
 /** Returns what the pools of the Service limit or forbid. */
 export const checkPoolLimits = ({ allocator }: SnapshotIndex, service: Service): Findings =>
-  findForbiddenRequests(service, allocator.pools.poolsOf(service.ips) ?? []).map(
+  findForbiddenRequests(service, allocator.pools.poolsOf(service.ips) ?? [], service.ips).map(
     ({ key, pool, limitKey, message }) =>
       warning(
         message,

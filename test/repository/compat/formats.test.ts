@@ -8,6 +8,7 @@ import { GRANTED, findCondition } from '../../../src/core/config/conditions.ts'
 import type { KubeObject } from '../../../src/ports/cluster.ts'
 import { IP_ADDRESS_POOLS, SERVICES } from '../../../src/ports/resources.ts'
 import { FakeController } from '../../fakes/controller.ts'
+import { ANY_COUNT } from '../../fakes/services.ts'
 
 const FOLDER = join(import.meta.dirname, 'formats')
 
@@ -72,6 +73,13 @@ test('compat/formats: the Services of 5.yaml get their addresses without a statu
   }))
   const it = await load({ ...recording, services, ipaddresspools })
   it.start()
+  await it.waitUntilIdle()
+  // Additional addresses return with the step of the changelog.
+  await it.cluster.patch(
+    IP_ADDRESS_POOLS,
+    { namespace: 'metallb-system', name: 'p' },
+    { metadata: { annotations: ANY_COUNT } },
+  )
   await it.waitUntilIdle()
   assert.deepEqual(await it.addresses(), before)
   await it.deletePool('spare')

@@ -48,3 +48,16 @@ test(`compat: an address that a Service has just lost under ${RELEASE} returns a
   await present.waitUntilIdle()
   assert.deepEqual(await present.addresses(), { web: ['10.0.0.5'] })
 })
+
+test(`compat: a displaced Service loses no address under ${RELEASE}, and returns after the next upgrade`, async () => {
+  const it = await startController({ p: [RIGHT] })
+  await moveTo(it, '10.0.0.5')
+  await it.pool('p', { addresses: ['10.0.9.0/28'] })
+  for (const ms of [0, 3_600_000]) await it.clock.advance(ms)
+  const former = await goBack(it)
+  assert.deepEqual(await former.addresses(), { web: ['10.0.9.0'] })
+  const present = await upgrade(former)
+  await present.pool('p', RIGHT)
+  await present.waitUntilIdle()
+  assert.deepEqual(await present.addresses(), { web: ['10.0.0.5'] })
+})

@@ -7,7 +7,13 @@ import {
   describeAnnotationProblem,
   findAnnotationProblems,
 } from '../annotation-problems.ts'
-import { PREFIX_FROM, RESERVED_ADDRESSES, checkAnnotation, readAnnotation } from '../annotations.ts'
+import {
+  PREFIX_FROM,
+  RELEASE_ADDRESSES,
+  RESERVED_ADDRESSES,
+  checkAnnotation,
+  readAnnotation,
+} from '../annotations.ts'
 import { ObjectProblems } from '../config-problem.ts'
 import type { ConfigProblem } from '../config-problem.ts'
 import type { Labels } from '../label-selector.ts'
@@ -50,6 +56,11 @@ export function parsePoolOptions(
       readAnnotation(annotations, 'bellwether.io/share-within-namespace') ?? false,
     /** Undefined: the addresses of a deleted Service are available at once. `current`: the same, but retained ones stay. */
     retainMs: readAnnotation(annotations, 'bellwether.io/retain-addresses'),
+    /** Addresses that are not retained. */
+    released: addPrefix(
+      readAnnotation(annotations, RELEASE_ADDRESSES) ?? [],
+      prefix,
+    ) as readonly IpRange[],
     /** Percentages in ascending order. Empty: no warnings. */
     usageThresholds: readAnnotation(annotations, 'bellwether.io/warn-at-usage') ?? [],
     listHolders: readAnnotation(annotations, 'bellwether.io/list-holders') ?? false,

@@ -55,9 +55,10 @@ function checkAddress(
   const { grant, problem: conflict } = renewGrant(ledger, ip, service, before)
   const result = (problem: AddressProblem | undefined) => ({ ip, grant, problem })
   if (conflict?.severity === 'urgent') return result(conflict)
-  const taken =
-    describeGatewayConflict(ledger, ip, service, before) ?? ledger.pools.special.rejection(ip, true)
-  if (taken !== undefined) return result({ severity: 'urgent', reason: taken })
+  const port = describeGatewayConflict(ledger, ip, service, before)
+  if (port !== undefined) return result({ severity: 'urgent', reason: port })
+  const host = ledger.pools.special.rejection(ip, true)
+  if (host !== undefined) return result({ severity: 'urgent', reason: host, cause: 'host' })
   if (ledger.pools.isInSeveralPools(ip)) return result(undefined)
   const pool = ledger.pools.poolOf([ip])
   if (!pool) {

@@ -48,8 +48,8 @@ export class Assignment {
   /** The Service does not have all that it requests. */
   isWaiting = false
   move: Allocation['move']
-  /** New allocation of the other Service of an exchange. */
-  partner: Allocation | undefined
+  /** New allocations of the other Services of an exchange. */
+  partners: readonly Allocation[] = []
 
   constructor(
     allocator: ReadonlyAllocator,
@@ -166,7 +166,7 @@ export class Assignment {
     const { ips } = this
     const move = ips.length > 0 ? { service, request } : undefined
     const exchange = move && findExchange(this.#allocator, { ...claimantOf(service), ips, move })
-    this.partner = exchange?.partner
+    this.partners = exchange?.partners ?? []
     if (exchange) return this.#replaceAll(exchange.ips, EXCHANGED)
     this.move = move
     const consequence = move
@@ -231,7 +231,7 @@ export class Assignment {
   }
 
   get #finder(): AddressFinder {
-    return new AddressFinder(this.#allocator, this.#service, this.ips, this.partner, this.#record)
+    return new AddressFinder(this.#allocator, this.#service, this.ips, this.partners, this.#record)
   }
 
   #ipsOf(family: Family): readonly Ip[] {

@@ -8,7 +8,7 @@
  * | --------------------------------------------------------- | -------------------------------------------------- |
  * | other Services come and go, the controller restarts       | A                                                  |
  * | it requests B                                             | B; A while B is in use                             |
- * | … and the Service at B requests A                         | B: the two exchange their addresses                |
+ * | … and the Service at B requests A, also through others    | B: all in the ring exchange their addresses        |
  * | it requests another pool                                  | only of that pool; A while that is full or missing |
  * | it has A and an IPv6 address, and requests A, or B        | A, or B, and the IPv6 address                      |
  * | it requires both families                                 | two; A while there are no two                      |
@@ -27,8 +27,9 @@
  * | the IPv6 prefix of its pool changes                       | that with the same last 64 bits                    |
  * | no pool contains A                                        | A for 5 s, then another or none                    |
  * | … and its pool has not existed since the start            | A until that pool exists                           |
- * | a pool has taken A away, and allows it again              | A, unless it has had a valid one for a minute      |
- * | it is created again, or restored without its status       | A if it is free, unless it requests others         |
+ * | it has lost A, and could have it again                    | A, unless it has had another one for a day         |
+ * | it is restored without its status                         | A if it is free, unless it requests others         |
+ * | it is created again                                       | A if it is free, and of the pool that it gets      |
  * | … while the pool retains A                                | A, unless it requests others                       |
  * | … but another one of the namespace has requested A        | another, and those that it had beside A            |
  *
@@ -41,18 +42,25 @@ import { formatIps, includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import type { EventReason } from '../../reasons/event-remedies.ts'
 import type { EventWithFix } from '../../reasons/warning-remedies.ts'
-import { familiesOf } from '../address-request.ts'
+import { familiesOf, formatRequest } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
 import type { Allocator, ReadonlyAllocator } from '../allocator.ts'
 import { Assignment, describeAssigned } from './assignment.ts'
 import { AddressFinder } from './find-addresses.ts'
-import { catchUp, nextRecord, withPools } from '../history/former-addresses.ts'
+import {
+  catchUp,
+  containsAll,
+  hasOtherRequest,
+  nextRecord,
+  withOrigin,
+  withoutIps,
+} from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
 import { giveBack } from './give-back.ts'
 import { findGraceEnd, newHolds } from '../ledger/holds.ts'
 import { sameIps } from '../ledger/ledger.ts'
 import type { NewAllocation } from '../ledger/ledger.ts'
-import { findLossCause, findLossWarnings } from './losses.ts'
+import { findLossWarnings, listLost } from './losses.ts'
 import { reviewHolds } from './review-holds.ts'
 import type { Review, ReviewInput } from './review-holds.ts'
 import { findDeprecations, findWarnings } from '../messages/service-warnings.ts'
@@ -66,8 +74,10 @@ export interface ConvergeResult {
   /** Value of the annotation with its addresses (stored-addresses.ts). */
   readonly record: string | undefined
   readonly events: readonly EventWithFix[]
-  /** The request is not fulfilled, or an address is not allowed: converge again when addresses, grants or pools become available. */
+  /** The request is not fulfilled, or an address is not allowed or taken: converge again when addresses, grants or pools become available. */
   readonly waiting: boolean
+  /** The own addresses that a displaced Service lacks. */
+  readonly displacedFrom: readonly Ip[]
   /** Converge again at this time (ms since 1970), even if nothing changes; Infinity: never. */
   readonly deadline: number
 }
@@ -76,18 +86,18 @@ export interface Decision {
   readonly result: ConvergeResult
   /** Without holds if the Service has no address. */
   readonly allocation: NewAllocation
-  /** New allocation of the other Service of an exchange. */
-  readonly partner: NewAllocation | undefined
+  /** New allocations of the other Services of an exchange. */
+  readonly partners: readonly NewAllocation[]
   /** Undefined if the Service is no LoadBalancer. */
   readonly record: AddressRecord | undefined
 }
 
 /** Records the decision about the Service, and returns what must be written. `now`: ms since 1970. */
 export function converge(allocator: Allocator, service: Service, now: number): ConvergeResult {
-  const { result, allocation, partner, record } = decide(allocator, service, now)
+  const { result, allocation, partners, record } = decide(allocator, service, now)
   if (!record) allocator.memory.retire(allocation.service)
   allocator.ledger.put(allocation)
-  if (partner) allocator.ledger.put(partner)
+  for (const partner of partners) allocator.ledger.put(partner)
   if (record) allocator.memory.set(allocation.service, record)
   allocator.retained.releaseLost(allocation.holds)
   return result
@@ -96,7 +106,8 @@ export function converge(allocator: Allocator, service: Service, now: number): C
 /** `now`: ms since 1970. */
 export function decide(allocator: ReadonlyAllocator, service: Service, now: number): Decision {
   const recorded = allocator.ledger.allocation(service.key)
-  const known = catchUp(recordOf(allocator, service, now), recorded?.ips ?? [], now)
+  const request = formatRequest(service)
+  const known = catchUp(recordOf(allocator, service, now), recorded?.ips ?? [], request, now)
   const current = giveBack(allocator, service, known, recorded) ?? recorded
   const draft = new Assignment(allocator, service, current, known)
   if (current?.unreported !== undefined) {
@@ -107,30 +118,40 @@ export function decide(allocator: ReadonlyAllocator, service: Service, now: numb
     service,
     allocation: current,
     missingPool,
-    former: known.former,
     now,
   })
-  const { holds, ips, pool, move, partner } = draft
+  const { holds, ips, pool, move, partners } = draft
   const sharing = fullSharingOf(service)
   const before = (current ?? allocator.ledger.deleted.get(service.key))?.ips ?? []
   const outcome = { service, known, before: current?.ips ?? [], holds, leaving, missingPool }
-  const cause = findLossCause(outcome)
-  const next = nextRecord(known, { before: outcome.before, after: ips, cause, now })
+  // A changed request stays open until the Service has what it asks for. What it leaves until then is no loss.
+  const hasAsked = hasOtherRequest(known, request)
+  const isOpen = hasAsked && !hasWhatItAsks(allocator, service, draft)
+  const lost = hasAsked ? [] : listLost(outcome)
+  const next = nextRecord(known, { before: outcome.before, after: ips, lost, now })
   const pools = allocator.pools.poolsOf(ips)?.map(({ name }) => name) ?? known.pools
-  const record = service.type === 'LoadBalancer' ? withPools(next, pools) : undefined
+  const record =
+    service.type === 'LoadBalancer'
+      ? withOrigin(next, pools, isOpen ? known.request : (request ?? known.request))
+      : undefined
+  const displacedFrom = withoutIps(record?.own ?? [], ips)
   const result = {
     ips: textsOf(sameIps(ips, next.own) ? next.own : ips),
     pool: (ips.length > 0 && pool) || undefined,
-    record: record && formatRecord(allocator, service.key, record, pool),
+    record:
+      record &&
+      formatRecord(allocator, service.key, record, { pool, isDisplaced: displacedFrom.length > 0 }),
     events: [
       ...findDeprecations(service, ips, before),
       ...draft.events,
-      ...findLossWarnings(allocator, outcome),
-      ...findWarnings(allocator, service, ips, before, partner),
+      ...findLossWarnings(allocator, outcome, displacedFrom.length > 0),
+      ...findWarnings(allocator, service, ips, before, partners),
     ].map((event) => ({ ...event, message: limitMessage(event.message) })),
     waiting:
       draft.isWaiting ||
+      displacedFrom.some((ip) => allocator.pools.isInPool(ip)) ||
       holds.some(({ state, grant }) => state.name === 'tolerated' || !isFullGrant(grant, sharing)),
+    displacedFrom,
     deadline: findGraceEnd(holds) ?? record?.until ?? Infinity,
   }
   const { key, pendingFinalizers } = service
@@ -142,7 +163,14 @@ export function decide(allocator: ReadonlyAllocator, service: Service, now: numb
     ...(move && { move }),
     ...(pendingFinalizers && { pendingFinalizers }),
   }
-  return { result, allocation, partner, record }
+  return { result, allocation, partners, record }
+}
+
+function hasWhatItAsks(allocator: ReadonlyAllocator, service: Service, draft: Assignment): boolean {
+  const parsed = allocator.parseRequest(service)
+  const requested = parsed.ok ? parsed.request.ips : []
+  if (requested.length > 0) return containsAll(draft.ips, requested)
+  return !draft.move && draft.holds.every(({ state }) => state.name === 'valid')
 }
 
 /** Fills the draft. Returns the addresses that are no longer allowed. */

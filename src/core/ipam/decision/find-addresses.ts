@@ -10,13 +10,13 @@ import { checkDisabled } from '../pools/candidate-pools.ts'
 import type { SkippedPool } from '../pools/candidate-pools.ts'
 import { AddressChooser } from './choose-addresses.ts'
 import { describeFailure } from '../messages/failure-text.ts'
-import { NO_RECORD, listRecorded, withoutIps } from '../history/former-addresses.ts'
+import { NO_RECORD, withoutIps } from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
 import { describeGatewayConflict } from '../ledger/gateway-ports.ts'
 import { holdOf } from '../ledger/ledger.ts'
 import { withPrefixOf } from '../pools/pool-prefix.ts'
 import { isInPoolOfNodes } from '../messages/service-warnings.ts'
-import { claimantOf, describeConflict } from '../ledger/sharing-conflicts.ts'
+import { claimantOf, describeConflict, plannedHolders } from '../ledger/sharing-conflicts.ts'
 import type { Claim, Claimant, PlannedAllocation } from '../ledger/sharing-conflicts.ts'
 import type { Obstacle, Obstacles } from '../messages/waiting-remedies.ts'
 
@@ -36,38 +36,38 @@ export class AddressFinder {
   readonly #service: Service
   readonly #kept: readonly Ip[]
   readonly #claimant: Claimant
-  readonly #partner: PlannedAllocation | undefined
+  readonly #partners: readonly PlannedAllocation[]
   readonly #record: AddressRecord
 
-  /** `kept`: the addresses that the Service keeps; its others count as free. `partner`: the other Service of an exchange. */
+  /** `kept`: the addresses that the Service keeps; its others count as free. `partners`: the other Services of an exchange. */
   constructor(
     allocator: ReadonlyAllocator,
     service: Service,
     kept: readonly Ip[] = [],
-    partner?: PlannedAllocation,
+    partners: readonly PlannedAllocation[] = [],
     record = allocator.memory.get(service.key) ?? NO_RECORD,
   ) {
     const own = { ...claimantOf(service), ips: kept }
     this.#allocator = allocator
     this.#service = service
     this.#kept = kept
-    this.#partner = partner
+    this.#partners = partners
     this.#record = record
-    this.#claimant = { ...own, plans: partner ? [own, partner] : [own] }
+    this.#claimant = { ...own, plans: [own, ...partners] }
   }
 
   /** Finds addresses for a Service that keeps none. */
   findAll(request: AddressRequest): FoundAddresses {
     const { ips: requested, pool } = request
     if (requested.length > 0) return this.findExact(requested, 'requested', pool)
-    const former = this.#findWithFormer(request)
-    if (former) return { ok: true, ips: former, skipped: [] }
+    const own = this.#findWithOwn(request)
+    if (own) return { ok: true, ips: own, skipped: [] }
     const candidates = this.#allocator.candidatePools(this.#service, pool)
     const { skipped } = candidates
     const combinesPools = this.#allocator.mayCombinePools(this.#service, pool)
     const chooser = new AddressChooser(this.#allocator.ledger, this.#claimant)
     const ips = chooser.chooseAll(request, candidates, combinesPools)
-    if (ips) return { ok: true, ips, skipped }
+    if (ips) return { ok: true, ips: ips.map((ip) => this.#findFormer(ip) ?? ip), skipped }
     const { pools } = candidates
     const families = chooser.listLacking(request, pools)
     return failed(describeFailure(this.#allocator.ledger, request, skipped), {
@@ -101,7 +101,7 @@ export class AddressFinder {
     const allocator = this.#allocator
     const combinesPools = allocator.mayCombinePools(this.#service, requestedPool)
     const isFirst = this.#kept.every((it) => it.family !== family)
-    const former = this.#listFormer(requestedPool).find((it) => {
+    const own = this.#listOwn(requestedPool).find((it) => {
       const isOfPool = allocator.pools.poolOf([it]) === pool
       if (it.family !== family) return false
       // A request could not choose further addresses of the family more freely.
@@ -109,11 +109,16 @@ export class AddressFinder {
         ? isOfPool || combinesPools
         : isOfPool && allocator.pools.addresses.isAutoAssignable(it)
     })
-    if (former) return { ok: true, ips: [former], skipped: [] }
+    if (own) return { ok: true, ips: [own], skipped: [] }
     const others = combinesPools ? allocator.candidatePools(this.#service, undefined).pools : []
     const chooser = new AddressChooser(allocator.ledger, this.#claimant)
     const ip = chooser.chooseAdditional(pool, others, family)
-    if (ip) return { ok: true, ips: [this.#findWithFormerSuffix(ip) ?? ip], skipped: [] }
+    if (ip)
+      return {
+        ok: true,
+        ips: [this.#findFormer(ip) ?? this.#findWithFormerSuffix(ip) ?? ip],
+        skipped: [],
+      }
     // The other pools would only repeat that they do not have the family.
     const withFamily = others.filter(
       (it) => allocator.pools.addresses.count(it.name, family).total > 0n,
@@ -136,29 +141,34 @@ export class AddressFinder {
     return this.#reject(ip, 'any', requestedPool) === undefined
   }
 
-  /** Returns the former addresses that the Service can have, the most recent first. */
-  #listFormer(requestedPool: string | undefined): readonly Ip[] {
-    const allocator = this.#allocator
-    const isOffered = (ip: Ip) =>
-      allocator.pools.addresses.isAutoAssignable(ip) &&
-      allocator
-        .candidatePools(this.#service, requestedPool)
-        .pools.some((it) => it === allocator.pools.poolOf([ip]))
-    return withoutIps(listRecorded(this.#record), this.#kept).filter(
+  /** Returns the own addresses that the Service lacks, and can have. */
+  #listOwn(requestedPool: string | undefined): readonly Ip[] {
+    const missing = withoutIps(this.#record.own, this.#kept)
+    return missing.filter((ip) => this.mayHaveAgain(ip, requestedPool))
+  }
+
+  /** Returns the most recent former address that is as good as the chosen one: of the same pool, and shared if that is. */
+  #findFormer(chosen: Ip): Ip | undefined {
+    const { pools, ledger } = this.#allocator
+    const isShared = (ip: Ip) => !plannedHolders(ledger, ip, this.#claimant).next().done
+    return withoutIps(this.#record.former, this.#kept).find(
       (ip) =>
-        this.mayHaveAgain(ip, requestedPool) &&
-        (!this.#record.givenUp.includes(ip) || isOffered(ip)),
+        ip.family === chosen.family &&
+        pools.poolOf([ip, chosen]) &&
+        pools.addresses.isAutoAssignable(ip) &&
+        (isShared(ip) || !isShared(chosen)) &&
+        this.mayHaveAgain(ip, undefined),
     )
   }
 
-  /** Returns the most recent former address with which the Service has all that it requires, and one of its other family. */
-  #findWithFormer({ families, oneFamilySuffices, pool }: AddressRequest) {
+  /** Returns an own address with which the Service has all that it requires, and one of its other family. */
+  #findWithOwn({ families, oneFamilySuffices, pool }: AddressRequest) {
     const [allocator, service] = [this.#allocator, this.#service]
-    for (const ip of this.#listFormer(pool)) {
+    for (const ip of this.#listOwn(pool)) {
       if (!families.includes(ip.family)) continue
       const other = families.find((it) => it !== ip.family)
       if (other === undefined) return [ip]
-      const finder = new AddressFinder(allocator, service, [ip], this.#partner, this.#record)
+      const finder = new AddressFinder(allocator, service, [ip], this.#partners, this.#record)
       const added = finder.findAdditional(other, allocator.pools.poolOf([ip]), pool)
       if (added.ok) return inFamilyOrder(service, [ip, ...added.ips])
       if (oneFamilySuffices) return [ip]

@@ -1,4 +1,4 @@
-/** Returns its own addresses to a Service that is deprived of them, or has a stand-in (former-addresses.ts). Changes nothing. */
+/** Returns its own addresses to a displaced Service (history/former-addresses.ts). Changes nothing. */
 import type { Service } from '../../config/model.ts'
 import { includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
@@ -6,7 +6,7 @@ import { checkAddresses } from './address-checks.ts'
 import { familiesOf } from '../address-request.ts'
 import type { ReadonlyAllocator } from '../allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
-import { withoutIps } from '../history/former-addresses.ts'
+import { containsAll, withoutIps } from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
 import { ipsOf } from '../ledger/holds.ts'
 import { holdOf, newAllocation } from '../ledger/ledger.ts'
@@ -26,8 +26,8 @@ export function giveBack(
   const held = current?.ips ?? []
   const missing = withoutIps(own, held)
   if (missing.length === 0 || service.type !== 'LoadBalancer') return undefined
-  // Retained addresses are more recent than those in a backup.
-  if (allocator.ledger.deleted.has(service.key)) return undefined
+  // It gets these as retained addresses.
+  if (containsAll(allocator.ledger.deleted.get(service.key)?.ips ?? [], own)) return undefined
   const parsed = allocator.parseRequest(service)
   // With an invalid request, a Service keeps what it has.
   const { ips: requested, pool } = parsed.ok ? parsed.request : { ips: [], pool: undefined }

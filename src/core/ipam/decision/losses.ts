@@ -1,17 +1,16 @@
-/** Last step of a decision: finds why a Service has left addresses, and warns of them with the way to get them back. */
+/** Last step of a decision: finds the addresses that a Service has lost, and warns of them. */
 import type { Service } from '../../config/model.ts'
 import { quote } from '../../event-message.ts'
-import { formatIp, formatIps, includesIp } from '../../net/ip.ts'
+import { formatIps, includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
-import type { Remedy } from '../../reasons/advice.ts'
 import type { EventWithFix } from '../../reasons/warning-remedies.ts'
 import type { CheckedAddress } from './address-checks.ts'
-import { familiesOf } from '../address-request.ts'
 import type { ReadonlyAllocator } from '../allocator.ts'
 import { AddressFinder } from './find-addresses.ts'
-import { GIVE_BACK_MS, withoutIps } from '../history/former-addresses.ts'
-import type { AddressRecord, LossCause } from '../history/former-addresses.ts'
+import { withoutIps } from '../history/former-addresses.ts'
+import type { AddressRecord } from '../history/former-addresses.ts'
 import { ipsOf } from '../ledger/holds.ts'
+import { fixDisplaced } from '../messages/displaced.ts'
 import type { Hold } from '../ledger/holds.ts'
 
 export interface Outcome {
@@ -25,24 +24,24 @@ export interface Outcome {
   readonly missingPool: string | undefined
 }
 
-const isByPool = ({ problem }: CheckedAddress): boolean =>
-  problem?.cause === 'noPool' || problem?.cause === 'poolRule'
+/** Leaves out surplus addresses: either the Service requests fewer, or it has the Warning `ForbiddenByPool`. */
+const listLeft = ({ known, before, holds, leaving }: Outcome): readonly CheckedAddress[] =>
+  leaving.filter(
+    ({ ip, problem }) =>
+      includesIp(before, ip) &&
+      includesIp(known.own, ip) &&
+      !includesIp(ipsOf(holds), ip) &&
+      problem?.cause !== 'surplus',
+  )
 
-/** Returns the addresses that the Service has had to leave. */
-const listLost = ({ before, holds, leaving }: Outcome): readonly CheckedAddress[] =>
-  leaving.filter(({ ip }) => includesIp(before, ip) && !includesIp(ipsOf(holds), ip))
-
-/** Returns undefined if the Service has left no address. */
-export function findLossCause(outcome: Outcome): LossCause | undefined {
-  if (withoutIps(outcome.before, ipsOf(outcome.holds)).length === 0) return undefined
-  const lost = listLost(outcome)
-  if (lost.length === 0) return 'request'
-  return lost.some(isByPool) ? 'pool' : 'conflict'
-}
+/** Returns the addresses to which the Service should return. At that of another host, it has never had a client. */
+export const listLost = (outcome: Outcome): readonly Ip[] =>
+  ipsOf(listLeft(outcome).filter(({ problem }) => problem?.cause !== 'host'))
 
 export function findLossWarnings(
   allocator: ReadonlyAllocator,
   outcome: Outcome,
+  isDisplaced: boolean,
 ): readonly EventWithFix[] {
   const { service, holds, missingPool } = outcome
   if (missingPool !== undefined) {
@@ -50,15 +49,14 @@ export function findLossWarnings(
     if (awaiting.length > 0) return [warnOfMissingPool(service, awaiting, missingPool)]
   }
   const loss = findLoss(outcome) ?? findStandIn(allocator, outcome)
-  return loss ? [warnOfLoss(service, loss, ipsOf(holds))] : []
+  return loss ? [warnOfLoss(service, loss, isDisplaced ? ipsOf(holds) : undefined)] : []
 }
 
-/** Leaves out surplus addresses: either the Service requests fewer, or it has the Warning `ForbiddenByPool`. */
 function findLoss(outcome: Outcome): Loss | undefined {
-  const lost = listLost(outcome).filter(({ problem }) => problem?.cause !== 'surplus')
+  const lost = listLeft(outcome)
   if (lost.length === 0) return undefined
   const reason = lost.map(({ problem }) => problem?.reason).join('; ')
-  return { ips: ipsOf(lost), reason, isByPool: lost.some(isByPool) }
+  return { ips: ipsOf(lost), reason }
 }
 
 /** Finds the own addresses of a Service that had none and gets others, as after a restore into other pools. */
@@ -71,29 +69,28 @@ function findStandIn(allocator: ReadonlyAllocator, outcome: Outcome): Loss | und
   )
   if (ips.length === 0) return undefined
   const found = new AddressFinder(allocator, service).findExact(ips, 'any', undefined)
-  return found.ok ? undefined : { ips, reason: found.message, isByPool: true }
+  return found.ok ? undefined : { ips, reason: found.message }
 }
 
 interface Loss {
   readonly ips: readonly Ip[]
   readonly reason: string
-  /** The Service moves back if the reason ends within a minute. */
-  readonly isByPool: boolean
 }
 
-/** `kept`: the addresses that the Service has now. */
-function warnOfLoss(service: Service, loss: Loss, kept: readonly Ip[]): EventWithFix {
-  const both = [...loss.ips, ...withoutIps(kept, loss.ips)]
-  const ips = familiesOf(service).flatMap((it) => both.find(({ family }) => family === it) ?? [])
-  const request = `annotate Service ${service.key} with metallb.io/loadBalancerIPs=${ips.map(formatIp).join()}`
-  const remedy: Remedy = loss.isByPool
-    ? `correct this if it is a mistake, and the Service gets it back. If it has had another address for ${GIVE_BACK_MS / 1000} s that stays valid, also ${request}`
-    : `end this conflict, and to get it back, ${request}`
+/** `current`: the addresses that a displaced Service has now; undefined: it does not return. */
+function warnOfLoss(
+  service: Service,
+  loss: Loss,
+  current: readonly Ip[] | undefined,
+): EventWithFix {
+  const object = `Service/${service.key}`
   return {
     type: 'Warning',
     reason: 'AddressLost',
     message: `lost ${formatIps(loss.ips)}: ${loss.reason}`,
-    fix: { object: `Service/${service.key}`, remedy },
+    fix: current
+      ? fixDisplaced(service, current)
+      : { object, remedy: 'change what still names this address, such as DNS records' },
   }
 }
 

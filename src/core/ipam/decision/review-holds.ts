@@ -8,7 +8,6 @@ import type { CheckedAddress } from './address-checks.ts'
 import { familiesOf } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
 import type { ReadonlyAllocator } from '../allocator.ts'
-import { AddressFinder } from './find-addresses.ts'
 import { findGraceEnd, ipsOf, nextState } from '../ledger/holds.ts'
 import type { Hold } from '../ledger/holds.ts'
 import type { Allocation } from '../ledger/ledger.ts'
@@ -32,8 +31,6 @@ export interface ReviewInput {
   readonly request: AddressRequest | undefined
   /** A pool of its addresses that has not existed since the controller started. */
   readonly missingPool: string | undefined
-  /** Former addresses of the Service (former-addresses.ts). */
-  readonly former: readonly Ip[]
   /** In ms since 1970. */
   readonly now: number
 }
@@ -56,8 +53,7 @@ export function reviewHolds(allocator: ReadonlyAllocator, input: ReviewInput): R
     const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && hasHadPools
     const awaitsPool = !hasHadPools || (missingPool !== undefined && it.problem?.cause === 'noPool')
     const time = { now, awaitsPool }
-    const isFree = isTaken || (!awaitsPool && isCorrected(allocator, input, it))
-    return { ...it, state: isFree ? undefined : nextState(hold?.state, it.problem, time) }
+    return { ...it, state: isTaken ? undefined : nextState(hold?.state, it.problem, time) }
   })
   const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
   const isPostponed = holds.length === all.length && findGraceEnd(holds) !== undefined
@@ -72,25 +68,6 @@ export function reviewHolds(allocator: ReadonlyAllocator, input: ReviewInput): R
   const lost = formatIps(ipsOf(leaving))
   losses.push(`current IP ${lost} for "${key}" not allowed by config${next}: ${reasons}`)
   return { holds, isPostponed, leaving, losses }
-}
-
-/**
- * Returns whether its pool has gained a former address of the Service instead of this one. A grace would leave that address to
- * a Service that waits.
- */
-function isCorrected(
-  allocator: ReadonlyAllocator,
-  { service, allocation, request, former }: ReviewInput,
-  { ip, problem }: CheckedAddress,
-): boolean {
-  if (problem?.cause !== 'noPool' || !allocation || request?.ips.length !== 0) return false
-  const finder = new AddressFinder(allocator, service)
-  return former.some(
-    (it) =>
-      it.family === ip.family &&
-      allocator.pools.hasGained(allocation.pool, it) &&
-      finder.mayHaveAgain(it, request.pool),
-  )
 }
 
 function check(

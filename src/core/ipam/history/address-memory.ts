@@ -1,6 +1,6 @@
 /** Records of all Services (former-addresses.ts). Reports their former addresses to the index, which assigns these last. */
 import type { Ip } from '../../net/ip.ts'
-import { giveUp, listRecorded, withoutIps } from './former-addresses.ts'
+import { NO_RECORD, listRecorded, withoutIps } from './former-addresses.ts'
 import type { AddressRecord } from './former-addresses.ts'
 import { sameIps } from '../ledger/ledger.ts'
 import type { ReadonlyLedger } from '../ledger/ledger.ts'
@@ -51,11 +51,27 @@ export class AddressMemory {
     const before = this.get(service)
     if (!before) return
     const held = this.#ledger.allocation(service)?.ips ?? []
-    const all = giveUp(before, held)
-    const givenUp = all.givenUp.slice(0, held.length + MAX_EARLIER)
-    const entry = this.#remember({ ...all, givenUp }, givenUp)
+    const last = [...before.own, ...withoutIps(held, before.own)]
+    const former = [...last, ...withoutIps(before.former, last).slice(0, MAX_EARLIER)]
+    this.#setDeleted(service, former)
+  }
+
+  /** Yields the former addresses of each deleted Service, in the order of their deletion. */
+  *listDeleted(): Generator<readonly [string, readonly Ip[]], void> {
+    for (const [service, { record }] of this.#deleted) yield [service, record.former]
+  }
+
+  /** Takes what `listDeleted` of an earlier leader has yielded. The Service may have been created again since. */
+  restoreDeleted(service: string, former: readonly Ip[]): void {
+    const existing = this.get(service)
+    if (!existing) this.#setDeleted(service, former)
+    else if (listRecorded(existing).length === 0) this.set(service, { ...existing, former })
+  }
+
+  #setDeleted(service: string, former: readonly Ip[]): void {
+    const entry = this.#remember({ ...NO_RECORD, former }, former)
     this.#forget(service)
-    if (givenUp.length > 0) this.#deleted.set(service, entry)
+    if (former.length > 0) this.#deleted.set(service, entry)
     if (this.#deleted.size > MAX_DELETED) this.#forget(this.#deleted.keys().next().value ?? '')
   }
 
@@ -67,7 +83,6 @@ export class AddressMemory {
           ...record,
           own: record.own.map(change),
           former: record.former.map(change),
-          givenUp: record.givenUp.map(change),
         }
         entries.set(service, this.#remember(changed, remembered.map(change)))
         for (const ip of remembered) this.#ledger.pools.addresses.forget(ip)

@@ -113,7 +113,7 @@ test('ipam/former: after that time it keeps its new address', () => {
     [result.ips, result.record, result.deadline],
     [
       ['10.7.0.0'],
-      '{"service":"default/s","addresses":["10.7.0.0"],"former":["10.0.0.3"]}',
+      '{"service":"default/s","addresses":["10.7.0.0"],"givenUp":["10.0.0.3"]}',
       Infinity,
     ],
   )

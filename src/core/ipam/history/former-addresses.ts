@@ -1,133 +1,116 @@
 /**
- * One rule: a Service that needs an address gets the most recent of its former ones that it can have, and other Services get such
- * an address last. A former address is not reserved: a request or a full pool gets it at once.
+ * One rule: a Service that loses an address without asking for another is displaced, and returns as soon as it can.
  *
- * Each Service has one record, whose `own` addresses are those at which its clients expect it:
+ * Each Service has one record. Its `own` addresses are those at which its clients expect it, and its state follows from them:
  *
- * | state    | the Service has                             | when it can have an own address again  |
- * | -------- | ------------------------------------------- | -------------------------------------- |
- * | settled  | its own addresses                           |                                        |
- * | deprived | only some of them, or none                  | it gets it, after any time             |
- * | standIn  | another address instead, for under a minute | it moves back                          |
- * | deleted  | none, or it is no LoadBalancer              | it has no own addresses: all given up  |
+ * | state     | the Service has                                | it ends                                                  |
+ * | --------- | ---------------------------------------------- | -------------------------------------------------------- |
+ * | settled   | all its own addresses; a deleted one owns none | when a pool, another Service or a restore takes one away |
+ * | displaced | only some of them, others instead, or none     | when it has them back, when its request changes, or      |
+ * |           |                                                | after a day with other addresses                         |
  *
- * | from              | event                                                         | to                                     |
- * | ----------------- | ------------------------------------------------------------- | -------------------------------------- |
- * | no record         | the Service is created with the record of its name, no status | deprived                               |
- * | any but deleted   | a pool takes an address away, and there is no other one       | deprived                               |
- * | any but deleted   | it gets another address instead of an own one                 | standIn                                |
- * | deprived, standIn | it gets all own addresses back                                | settled                                |
- * | standIn           | the minute is over                                            | settled; the own ones become `former`  |
- * | any but deleted   | it must leave an address to another Service or a host         | settled; the own ones become `former`  |
- * | any but deleted   | it requests other addresses                                   | settled; all others become `givenUp`   |
- * | any               | it is deleted                                                 | deleted                                |
- * | deleted           | it is created again                                           | settled                                |
+ * All others that it has had are `former` addresses. They entitle it to nothing: it gets its pool as a new Service would, and only
+ * prefers them there. Other Services get own and former addresses last, but a request or a full pool gets them at once.
  *
- * In every state, a Service that needs an address looks through its whole record first (find-addresses.ts). give-back.ts returns
- * own addresses, address-memory.ts has all records, and stored-addresses.ts brings them to the next leader and into backups.
+ * decision/give-back.ts returns own addresses, address-memory.ts has all records, and stored/stored-addresses.ts brings them to
+ * the next leader and into backups.
  */
 import { includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { sameIps } from '../ledger/ledger.ts'
 
-/** Time in which a Service leaves a valid address for the one that it has lost. */
-export const GIVE_BACK_MS = 60_000
+/** Time in which a displaced Service leaves valid addresses for its own ones. */
+export const GIVE_BACK_MS = 86_400_000
 /** Of one Service (ADDRESS_COUNT), with both families. */
 export const MAX_OWN = 32
-/** Former and given-up addresses together. The oldest ones are forgotten. */
+/** The oldest ones are forgotten. */
 export const MAX_FORMER = 2 * MAX_OWN
 
 export interface AddressRecord {
   readonly own: readonly Ip[]
-  /** End of the state `standIn`, in ms since 1970. */
-  readonly until?: number
-  /** Other addresses, the most recent first. */
+  /** The request with which it has got them (`formatRequest`). Absent: the present one. */
+  readonly request?: string | undefined
+  /** Only while it is displaced and has any address: when it settles, in ms since 1970. */
+  readonly until?: number | undefined
+  /** The most recent first. */
   readonly former: readonly Ip[]
-  /**
-   * Older ones, from before it was deleted or requested others. It gets them only if any new Service could: they may be of a
-   * public pool that it no longer requests.
-   */
-  readonly givenUp: readonly Ip[]
   /** Pools of the addresses that it has. */
   readonly pools: readonly string[]
 }
 
 const NONE: readonly never[] = []
-export const NO_RECORD: AddressRecord = { own: NONE, former: NONE, givenUp: NONE, pools: NONE }
-
-/** Why a Service has left an address: a rule of a pool, its own request, or a conflict. */
-export type LossCause = 'pool' | 'request' | 'conflict'
+export const NO_RECORD: AddressRecord = { own: NONE, former: NONE, pools: NONE }
 
 export interface AddressChange {
   readonly before: readonly Ip[]
   readonly after: readonly Ip[]
-  /** Undefined if it has left none. */
-  readonly cause: LossCause | undefined
+  /** Those of `before` that it has left against its will. */
+  readonly lost: readonly Ip[]
   /** In ms since 1970. */
   readonly now: number
 }
 
 /** Returns all addresses, in the order in which the Service prefers them. */
-export const listRecorded = ({ own, former, givenUp }: AddressRecord): readonly Ip[] =>
-  former.length + givenUp.length === 0 ? own : [...own, ...former, ...givenUp]
+export const listRecorded = ({ own, former }: AddressRecord): readonly Ip[] =>
+  former.length === 0 ? own : [...own, ...former]
 
 export const withoutIps = (ips: readonly Ip[], others: readonly Ip[]): readonly Ip[] =>
   containsAll(others, ips) ? NONE : ips.filter((ip) => !includesIp(others, ip))
 
-const containsAll = (ips: readonly Ip[], others: readonly Ip[]): boolean =>
+export const containsAll = (ips: readonly Ip[], others: readonly Ip[]): boolean =>
   others.every((ip) => includesIp(ips, ip))
 
+/** Returns whether the Service has asked for other addresses since it got its own ones. `request`: undefined if it is invalid. */
+export const hasOtherRequest = (record: AddressRecord, request: string | undefined): boolean =>
+  request !== undefined && request !== (record.request ?? request)
+
 /**
- * Returns the record of a Service that has `ips` at `now`. It settles them if the minute is over, or if the record does not know
- * them: the status is right, also if another program has written it.
+ * Returns the record of a Service that has `ips` at `now`. It settles them if the request has changed, if the day is over, or if the
+ * record does not know them: the status is right, also if another program has written it.
  */
-export function catchUp(record: AddressRecord, ips: readonly Ip[], now: number): AddressRecord {
-  const isCurrent = containsAll(record.own, ips) || now < (record.until ?? now)
-  return isCurrent ? record : withOwn(record, ips)
+export function catchUp(
+  record: AddressRecord,
+  ips: readonly Ip[],
+  request: string | undefined,
+  now: number,
+): AddressRecord {
+  const { own, until } = record
+  const isOver = until === undefined ? !containsAll(own, ips) : ips.length > 0 && now >= until
+  return isOver || hasOtherRequest(record, request) ? withOwn(record, ips) : record
 }
 
 /** Returns the record after a decision. `record` has caught up with `before`. */
 export function nextRecord(
   record: AddressRecord,
-  { before, after, cause, now }: AddressChange,
+  { before, after, lost, now }: AddressChange,
 ): AddressRecord {
-  const isSettled = record.until === undefined && sameIps(after, record.own)
-  if (isSettled && cause === undefined) return record
-  if (cause === 'request') return withOwn(giveUp(record, before), after)
-  if (cause === 'conflict' || containsAll(after, record.own)) return withOwn(record, after, before)
-  const next = withOwn(record, record.own, after)
-  const standIns = withoutIps(after, record.own)
-  if (standIns.length === 0) return next
-  const until = containsAll(before, standIns) ? record.until : now + GIVE_BACK_MS
-  return { ...next, until: until ?? now }
+  if (record.until === undefined && sameIps(after, record.own)) return record
+  const own = withoutIps(record.own, withoutIps(before, [...after, ...lost]))
+  if (containsAll(after, own)) return withOwn(record, after, before)
+  const hasNew = !containsAll([...before, ...own], after)
+  const until = (hasNew ? undefined : record.until) ?? now + GIVE_BACK_MS
+  return { ...withOwn(record, own, after), ...(after.length > 0 && { until }) }
 }
 
-/** Returns the same record if it has these pools. */
-export function withPools(record: AddressRecord, pools: readonly string[]): AddressRecord {
-  const isSame =
-    pools.length === record.pools.length && pools.every((it, i) => it === record.pools[i])
-  return isSame ? record : { ...record, pools }
+/** Returns the same record if it has these values. */
+export function withOrigin(
+  record: AddressRecord,
+  pools: readonly string[],
+  request: string | undefined,
+): AddressRecord {
+  const isSame = request === record.request && pools.join() === record.pools.join()
+  return isSame ? record : { ...record, pools, request }
 }
 
-/** Returns the record with all addresses given up. `ips`: those that the Service has had last. */
-export function giveUp(record: AddressRecord, ips: readonly Ip[]): AddressRecord {
-  return { ...NO_RECORD, givenUp: [...ips, ...withoutIps(listRecorded(record), ips)] }
-}
-
-/** Ends the minute. `recent`: addresses that come first among the former ones. */
-function withOwn(
+/** Returns the record with other own addresses, and without `until`. `recent`: addresses that come first among the former ones. */
+export function withOwn(
   record: AddressRecord,
   own: readonly Ip[],
   recent: readonly Ip[] = NONE,
 ): AddressRecord {
-  const older = withoutIps([...record.own, ...record.former], recent)
-  const former = withoutIps([...recent, ...older], own).slice(0, MAX_FORMER)
-  const givenUp = withoutIps(record.givenUp, [...own, ...recent])
-  return {
-    own,
-    // Most Services have no others, and need no memory for them.
-    former: former.length === 0 ? NONE : former,
-    givenUp: givenUp.length === 0 ? NONE : givenUp.slice(0, MAX_FORMER - former.length),
-    pools: record.pools,
-  }
+  const older = withoutIps(listRecorded(record), recent)
+  // Most Services have no former addresses, and need no memory for them.
+  const former = withoutIps([...recent, ...older], own)
+  const { request, pools } = record
+  return { own, former: former.length > 0 ? former.slice(0, MAX_FORMER) : NONE, request, pools }
 }

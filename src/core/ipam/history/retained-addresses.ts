@@ -189,7 +189,9 @@ export class RetainedAddresses {
   #retain(allocation: Retained, ignored: readonly Allocation[] = []): boolean {
     const plans = ignored.map((it) => ({ ...it, ips: [] }))
     const ips = allocation.ips.filter(
-      (ip) => describeConflict(this.#ledger, ip, { ...allocation, plans }) === undefined,
+      (ip) =>
+        !this.#ledger.pools.isReleased(ip) &&
+        describeConflict(this.#ledger, ip, { ...allocation, plans }) === undefined,
     )
     const { service, sharing, retainedUntil = 0 } = allocation
     const pool = this.#ledger.pools.poolOf(ips.slice(0, 1))?.name ?? allocation.pool

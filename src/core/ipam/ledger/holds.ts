@@ -31,7 +31,6 @@
  * | free      | the Service gets its own address back (give-back.ts)           | valid          |
  * | any       | a check fails, also as urgent, and there has been no pool yet  | awaitingPool   |
  * | any       | no pool has the address, and its own one has not existed yet   | awaitingPool   |
- * | any       | its pool gains a former address of the Service instead of it   | free           |
  * | tolerated | the Service gets another address of the family                 | free           |
  * | any       | the Service gets other addresses on request, or needs none     | free           |
  * | any       | the Service is deleted                                         | retained, free |
@@ -64,8 +63,8 @@ export interface Hold {
 export interface AddressProblem {
   readonly severity: 'harmless' | 'harmful' | 'urgent'
   readonly reason: string
-  /** Absent: a conflict with another Service or a host. */
-  readonly cause?: 'noPool' | 'poolRule' | 'surplus'
+  /** `host`: one outside the cluster has used it before the Service. Absent: a conflict with another Service. */
+  readonly cause?: 'noPool' | 'poolRule' | 'surplus' | 'host'
 }
 
 const VALID: HoldState = { name: 'valid' }

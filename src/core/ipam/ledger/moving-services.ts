@@ -36,9 +36,11 @@ export class MovingServices {
       this.#byRequest.set(request, (this.#byRequest.get(request) ?? new Set()).add(service))
   }
 
-  /** Yields the keys of those that request the address, or any address of its pool. */
-  *requesting(ip: Ip, pool: string | undefined): Generator<string, void> {
-    yield* this.#byRequest.get(ofAddress(ip)) ?? []
-    yield* this.#byRequest.get(ofPool(pool)) ?? []
+  /** Yields the keys of those that request the address, or any address of its pool. Skips the requests in `searched`, and adds to them. */
+  *requesting(ip: Ip, pool: string | undefined, searched: Set<string>): Generator<string, void> {
+    for (const request of [ofAddress(ip), ofPool(pool)].filter((it) => !searched.has(it))) {
+      searched.add(request)
+      yield* this.#byRequest.get(request) ?? []
+    }
   }
 }

@@ -111,7 +111,7 @@ test('ipam/sharers: the index of moving Services has those that request an addre
             move?.request.ips.length === 0 || includesIp(move?.request.ips ?? [], address),
         )
         assert.deepEqual(
-          [...ledger.moving.requesting(address, 'p')].sort(),
+          [...ledger.moving.requesting(address, 'p', new Set())].sort(),
           expected.map(({ service }) => service).sort(),
         )
       }

@@ -23,23 +23,25 @@ import { findForbiddenRequests } from '../pools/pool-limits.ts'
 import { claimantOf, describeConflict } from '../ledger/sharing-conflicts.ts'
 import type { PlannedAllocation } from '../ledger/sharing-conflicts.ts'
 
-/** `before`: its addresses until this decision. `partner`: the other Service of an exchange. */
+/** `before`: its addresses until this decision. `partners`: the other Services of an exchange. */
 export const findWarnings = (
   allocator: ReadonlyAllocator,
   service: Service,
   ips: readonly Ip[],
   before: readonly Ip[],
-  partner?: PlannedAllocation,
+  partners: readonly PlannedAllocation[] = [],
 ): readonly KubeEvent[] =>
   [
     ...findUsedAddresses(allocator, service, ips, before),
     ...warnOfExternalIps(allocator, service, ips),
-    ...findOpenElbWarnings(allocator, service, ips, partner ? [partner] : []),
+    ...findOpenElbWarnings(allocator, service, ips, partners),
     ...warnOfAnnotations(allocator, service, ips),
-    ...findForbiddenRequests(service, allocator.pools.poolsOf(ips) ?? []).map(({ message }) => ({
-      reason: 'ForbiddenByPool' as const,
-      message,
-    })),
+    ...findForbiddenRequests(service, allocator.pools.poolsOf(ips) ?? [], ips).map(
+      ({ message }) => ({
+        reason: 'ForbiddenByPool' as const,
+        message,
+      }),
+    ),
   ].map((warning) => ({ type: 'Warning', ...warning }))
 
 /** Returns the keys with the deprecated prefix that a user set. */

@@ -2,7 +2,7 @@
  * Derives the remedy for a Service that waits for an address, from all that keeps it waiting. The Warning and `explain`
  * both take it from the decision, whether the Service is new or still has another address.
  */
-import { ADDRESS_POOL, LOAD_BALANCER_IPS } from '../../config/annotations.ts'
+import { ADDRESS_POOL, LOAD_BALANCER_IPS, RELEASE_ADDRESSES } from '../../config/annotations.ts'
 import type { Pool, Service } from '../../config/model.ts'
 import { formatIp } from '../../net/ip.ts'
 import type { Family, Ip } from '../../net/ip.ts'
@@ -12,6 +12,7 @@ import { fixHolder } from './holder-remedies.ts'
 import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { fixClosedPool, fixMissingPools, fixNoPool, fixShortage } from './pool-remedies.ts'
 import type { WaitingService } from './pool-remedies.ts'
+import { namespaceOf } from '../ledger/sharing.ts'
 import { claimantOf, findKnownHolder } from '../ledger/sharing-conflicts.ts'
 
 /** Each reason for which the allocator refuses a Service. */
@@ -98,8 +99,11 @@ function fixHeld(ledger: ReadonlyLedger, service: Service, ip: Ip, another: Reme
   if (!holder) return another
   const fix = fixHolder(service, ip, holder)
   if (fix) return { ...fix, remedy: `${fix.remedy}; otherwise request another address` }
-  // The holder keeps the address also without a request for it.
-  return holder.retainedUntil === undefined
-    ? `${another}, or request another one for Service ${holder.service}, or delete that Service`
-    : `${another}, or wait until the pool no longer retains it (bellwether.io/retain-addresses)`
+  const pool = ledger.pools.poolOf([ip])?.name ?? ''
+  if (holder.retainedUntil !== undefined)
+    return `${another}, or add ${formatIp(ip)} to the annotation ${RELEASE_ADDRESSES} of IPAddressPool ${pool}`
+  // The holder keeps the address also without a request for it, and its pool may retain it for the other namespace.
+  const isRetained =
+    ledger.pools.retainMs(pool) !== undefined && namespaceOf(holder.service) !== service.namespace
+  return `${another}, or request another one for Service ${holder.service}${isRetained ? '' : ', or delete that Service'}`
 }

@@ -13,6 +13,7 @@ import {
   readAnnotation,
 } from '../../config/annotations.ts'
 import type { Pool, Service } from '../../config/model.ts'
+import type { Ip } from '../../net/ip.ts'
 
 /** Number of addresses of each family. */
 export interface AddressCount {
@@ -25,9 +26,13 @@ export interface AddressCount {
 const toCount = (value: number | 'current'): AddressCount =>
   value === 'current' ? { min: 1, max: MAX_ADDRESS_COUNT } : { min: value, max: value }
 
-export function addressCountOf({ annotations }: Service, pool: Pool | undefined): AddressCount {
-  const requested = toCount(readAnnotation(annotations, ADDRESS_COUNT) ?? 1)
-  const limit = toCount(pool?.maxAddressCount ?? MAX_ADDRESS_COUNT)
+const requestedCountOf = ({ annotations }: Service): AddressCount =>
+  toCount(readAnnotation(annotations, ADDRESS_COUNT) ?? 1)
+
+/** A pool without a limit adds no addresses, because a quota counts only Services. It takes none away. */
+export function addressCountOf(service: Service, pool: Pool | undefined): AddressCount {
+  const requested = requestedCountOf(service)
+  const limit = toCount(pool?.maxAddressCount ?? 'current')
   return { min: Math.min(requested.min, limit.min), max: Math.min(requested.max, limit.max) }
 }
 
@@ -40,10 +45,11 @@ export interface ForbiddenRequest {
   readonly message: string
 }
 
-/** `pools`: those of its addresses. */
+/** `pools`: those of its addresses `ips`. */
 export const findForbiddenRequests = (
   service: Service,
   pools: readonly Pool[],
+  ips: readonly Ip[],
 ): readonly ForbiddenRequest[] =>
   pools.flatMap((pool) => {
     const { annotations } = service
@@ -52,8 +58,10 @@ export const findForbiddenRequests = (
       const message = `${key}: pool "${pool.name}" ${text} (${limitKey})`
       found.push({ key, pool: pool.name, limitKey, message })
     }
-    const requested = addressCountOf(service, undefined).min
-    const allowed = addressCountOf(service, pool).min
+    const requested = requestedCountOf(service).min
+    const { min, max } = addressCountOf(service, pool)
+    const held = ips.filter(({ family }) => family === ips[0]?.family).length
+    const allowed = Math.max(min, Math.min(held, max))
     if (allowed < requested)
       add(ADDRESS_COUNT, MAX_COUNT, `allows only ${allowed} of ${requested} addresses`)
     if (pool.forbidsEgress && readAnnotation(annotations, EGRESS))

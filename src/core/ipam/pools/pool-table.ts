@@ -12,7 +12,7 @@ import { SpecialAddresses } from './special-addresses.ts'
 
 /** Options of a pool that decide who gets an address. */
 export type AllocationOptions = Partial<
-  Pick<PoolOptions, 'reserved' | 'shareWithinNamespace' | 'retainMs'>
+  Pick<PoolOptions, 'reserved' | 'shareWithinNamespace' | 'retainMs' | 'released'>
 >
 
 /** The table as a decision sees it. */
@@ -29,8 +29,6 @@ export class PoolTable {
   #special = new SpecialAddresses()
   /** Names of the pools that have existed since the controller started. After a reinstallation, they come one by one. */
   readonly #seen = new Set<string>()
-  /** By pool: its ranges before its last change. */
-  readonly #earlierRanges = new Map<string, readonly IpRange[] | undefined>()
   readonly addresses = new AddressIndex()
   #hasOverlaps = false
   /** Names of the pools whose usage may have changed. */
@@ -67,7 +65,6 @@ export class PoolTable {
     const withOtherOptions = [...changedKeys(this.#options, options, Object.is)]
     const changed = changedKeys(this.#pools, pools, Object.is)
     for (const name of withOtherOptions) if (pools.has(name)) changed.add(name)
-    for (const name of changed) this.#earlierRanges.set(name, this.#pools.get(name)?.ranges)
     this.#pools = pools
     this.#options = options
     this.#hasOverlaps = [...pools.values()].some(({ overlaps }) => overlaps)
@@ -139,6 +136,12 @@ export class PoolTable {
     return this.#options.get(pool)?.retainMs
   }
 
+  /** Returns whether its pool excepts the address from the retention. */
+  isReleased(ip: Ip): boolean {
+    const { released = [] } = this.#options.get(this.addresses.poolOf(ip)?.name ?? '') ?? {}
+    return released.some((range) => rangeContains(range, ip))
+  }
+
   /** Returns the pools of the addresses, that of the first one first; undefined if one is in no pool. */
   poolsOf(ips: readonly Ip[]): readonly Pool[] | undefined {
     const pools = ips.flatMap((ip) => this.addresses.poolOf(ip) ?? [])
@@ -153,12 +156,6 @@ export class PoolTable {
 
   isInPool(ip: Ip): boolean {
     return this.addresses.poolOf(ip) !== undefined
-  }
-
-  /** Returns whether the last change of the pool has added the address to it. */
-  hasGained(pool: string, ip: Ip): boolean {
-    const earlier = this.#earlierRanges.get(pool) ?? []
-    return this.addresses.poolOf(ip)?.name === pool && !earlier.some((it) => rangeContains(it, ip))
   }
 
   /** Returns true if several pools contain the address: only a Service that has it keeps it. */

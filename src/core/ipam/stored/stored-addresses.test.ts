@@ -36,14 +36,17 @@ for (const field of ['addresses', 'former', 'givenUp']) {
   })
 }
 
-for (const field of ['addresses', 'former']) {
-  test(`ipam/record: "${field}" yields one reserved address, as a request does`, () => {
+for (const [field, what, expected] of [
+  ['addresses', 'one reserved address, as a request does', ['10.0.1.1', '10.0.0.0']],
+  ['former', 'no reserved address', ['10.0.0.0', '10.0.0.1']],
+] as const) {
+  test(`ipam/record: "${field}" yields ${what}`, () => {
     const { allocator, run } = createAllocator(wide)
     const range = parseRange('10.0.1.0/24')
     assert.ok(range.ok)
     allocator.setPools(allocator.pools.byName, new Map([['p', { reserved: [range.value] }]]))
     const it = forge({ [field]: ['10.0.1.1', '10.0.1.2'] }, { [ADDRESS_COUNT]: '2' })
-    assert.deepEqual(run(it).ips, ['10.0.1.1', '10.0.0.0'])
+    assert.deepEqual(run(it).ips, expected)
   })
 }
 

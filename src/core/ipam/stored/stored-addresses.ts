@@ -1,7 +1,7 @@
 /**
  * The record of a Service (former-addresses.ts) as its annotation `bellwether.io/previous-addresses` stores it:
  *
- *     {"service":"default/web","addresses":["10.0.0.1"],"former":["10.0.1.7"]}
+ *     {"service":"default/web","addresses":["10.0.0.1"],"givenUp":["10.0.1.7"]}
  *
  * A backup keeps an annotation, unlike the status. The name keeps a copy of the Service from inheriting it. Users can write it, so
  * each address in it is checked like a request. Each write of the status also writes it, in every release, so it is never older
@@ -11,7 +11,7 @@ import * as z from 'zod'
 import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../../config/annotations.ts'
 import type { Service } from '../../config/model.ts'
 import { memoize } from '../../memoize.ts'
-import { formatIp, parseIps, sameIp } from '../../net/ip.ts'
+import { formatIp, includesIp, parseIps, sameIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
 import { parseJson } from '../../parse-json.ts'
 import type { ReadonlyAllocator } from '../allocator.ts'
@@ -28,7 +28,10 @@ import type { AddressRecord } from '../history/former-addresses.ts'
 const storedRecord = z.object({
   service: z.string(),
   addresses: z.array(z.string()).max(MAX_OWN).default([]),
+  /** These two are present only while the Service is displaced. */
+  request: z.string().max(512).optional(),
   until: z.string().optional(),
+  /** Former addresses. Stored format 5 has the more recent ones in `former`. */
   former: z.array(z.string()).max(MAX_FORMER).default([]),
   givenUp: z.array(z.string()).max(MAX_FORMER).default([]),
   /** Absent if there is only that of `metallb.io/ip-allocated-from-pool`. */
@@ -45,24 +48,24 @@ export function formatRecord(
   { dateOffsetMs }: ReadonlyAllocator,
   service: string,
   record: AddressRecord,
-  pool: string | undefined,
+  { pool, isDisplaced }: { readonly pool: string | undefined; readonly isDisplaced: boolean },
 ): string | undefined {
   if (listRecorded(record).length === 0) return undefined
-  const { own, until, former, givenUp, pools } = record
+  const { own, request, until, former, pools } = record
   const format = (ips: readonly Ip[]) => (ips.length > 0 ? textsOf(ips) : undefined)
   return JSON.stringify({
     service,
     addresses: format(own),
+    request: isDisplaced ? request : undefined,
     until: until === undefined ? undefined : new Date(until + dateOffsetMs).toISOString(),
-    former: format(former),
-    givenUp: format(givenUp),
+    givenUp: format(former),
     pools: pools.some((it) => it !== pool) ? pools : undefined,
   })
 }
 
 /**
- * Returns the record of the Service. Its annotation counts only until the first decision about it, and not if a Service of this
- * name has had other addresses since. `now`: ms since 1970.
+ * Returns the record of the Service. Its annotation counts only until the first decision about it. A restored Service has one, which
+ * comes before what is known of a deleted Service of its name. `now`: ms since 1970.
  */
 export function recordOf(
   allocator: ReadonlyAllocator,
@@ -72,9 +75,7 @@ export function recordOf(
   const known = allocator.memory.get(service.key)
   if (known) return known
   const stored = toRecord(allocator, service, parseStored(service), now)
-  const deleted = allocator.memory.getDeleted(service.key)
-  const last = deleted?.givenUp.slice(0, 1) ?? []
-  return deleted && withoutIps(last, stored.own).length > 0 ? deleted : stored
+  return (stored.own.length === 0 && allocator.memory.getDeleted(service.key)) || stored
 }
 
 /** Returns the record for a new leader, which also reads stored format 4. That has no name, so a new Service cannot use it. */
@@ -101,7 +102,7 @@ function parseFormat4({ key, annotations }: Service): StoredRecord | undefined {
 
 function toRecord(
   allocator: ReadonlyAllocator,
-  { annotations }: Service,
+  { annotations, ips }: Service,
   stored: StoredRecord | undefined,
   now: number,
 ): AddressRecord {
@@ -112,12 +113,19 @@ function toRecord(
     allocator
       .withCurrentPrefix(parseIps(texts), pools)
       .filter((ip, index, all) => all.findIndex((it) => sameIp(it, ip)) === index)
-  const own = parse(stored.addresses)
-  const former = withoutIps(parse(stored.former), own)
-  const givenUp = withoutIps(parse(stored.givenUp), [...own, ...former])
+  // The record gives no additional address where a request would not.
+  const own = parse(stored.addresses).filter((ip, _, all) => {
+    const { maxAddressCount } = allocator.pools.poolOf([ip]) ?? { maxAddressCount: MAX_OWN }
+    const isFirst = all.find(({ family }) => family === ip.family) === ip
+    return isFirst || maxAddressCount !== undefined || includesIp(ips, ip)
+  })
+  const former = withoutIps(
+    parse([...stored.addresses, ...stored.former, ...stored.givenUp]),
+    own,
+  ).slice(0, MAX_FORMER)
   const until = Math.min(
     Date.parse(stored.until ?? '') - allocator.dateOffsetMs,
     now + GIVE_BACK_MS,
   )
-  return { own, former, givenUp, pools, ...(until > now && { until }) }
+  return { own, former, pools, request: stored.request, ...(!Number.isNaN(until) && { until }) }
 }

@@ -6,7 +6,7 @@ import {
   retain,
   service,
 } from '../../../../test/fakes/services.ts'
-import { parsePoolStatus, restoreRetained } from './stored-pool-status.ts'
+import { parsePoolStatus, restoreDeleted } from './stored-pool-status.ts'
 
 const holding = (name: string, address: string) => ({
   name,
@@ -22,7 +22,7 @@ test('ipam/stored-pool-status: a status with 2^63 free IPv6 addresses is valid',
 test('ipam/stored-pool-status: a deleted holder gets its addresses of all pools back', () => {
   const { allocator, run } = createAllocator({ six: [['fd00::/126']], four: [['10.0.0.0/30']] })
   retain(allocator, { six: 1000, four: 1000 })
-  restoreRetained(allocator.retained, [holding('six', 'fd00::2'), holding('four', '10.0.0.2')], 0)
+  restoreDeleted(allocator, [holding('six', 'fd00::2'), holding('four', '10.0.0.2')], 0)
   assert.deepEqual(run(service('a', requireDualStack)).ips, ['10.0.0.2', 'fd00::2'])
 })
 
@@ -34,7 +34,7 @@ for (const [name, retains, inA] of [
   test(`ipam/stored-pool-status: a deleted holder that is also listed with ${name} gets its address back`, () => {
     const { allocator, run } = createAllocator({ a: [['10.0.0.0/30']], b: [['10.0.1.0/30']] })
     retain(allocator, retains)
-    restoreRetained(allocator.retained, [holding('a', inA), holding('b', '10.0.1.2')], 0)
+    restoreDeleted(allocator, [holding('a', inA), holding('b', '10.0.1.2')], 0)
     assert.deepEqual(run(service('a')).ips, ['10.0.1.2'])
   })
 }
@@ -42,6 +42,6 @@ for (const [name, retains, inA] of [
 test('ipam/stored-pool-status: an address that two overlapping pools list is retained once', () => {
   const { allocator } = createAllocator({ a: [['10.0.0.0/30']], b: [['10.0.0.0/29']] })
   retain(allocator, { a: 1000, b: 1000 })
-  restoreRetained(allocator.retained, [holding('a', '10.0.0.2'), holding('b', '10.0.0.2')], 0)
+  restoreDeleted(allocator, [holding('a', '10.0.0.2'), holding('b', '10.0.0.2')], 0)
   assert.equal(allocator.retained.get('default/a')?.ips.length, 1)
 })

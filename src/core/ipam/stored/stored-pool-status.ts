@@ -1,9 +1,11 @@
-/** Reads the stored status of an IPAddressPool, from which a new allocator gets its retained addresses. */
+/** Reads the stored status of an IPAddressPool, from which a new allocator gets the addresses of deleted Services. */
 import * as z from 'zod'
 import { ipAddressPoolStatus } from '../../config/crd/ip-address-pool.ts'
 import { mergeRetained } from '../../config/former-retained.ts'
 import { compareIp, formatIp, parseIp, parseIps } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
+import type { Allocator } from '../allocator.ts'
+import { MAX_FORMER } from '../history/former-addresses.ts'
 import type { RetainedAddresses } from '../history/retained-addresses.ts'
 import { NOT_SHARED, namespaceOf } from '../ledger/sharing.ts'
 
@@ -25,11 +27,22 @@ export function parsePoolStatus(status: unknown): StoredPoolStatus {
   return parsed.success ? parsed.data : {}
 }
 
-/**
- * Restores the retained addresses after a restart, and retains those of Services that were deleted
- * while no controller was running. Existing Services must have their addresses already. `now`: ms since 1970.
- */
-export function restoreRetained(
+/** Restores the former and retained addresses of deleted Services. Existing ones must have theirs already. `now`: ms since 1970. */
+export function restoreDeleted(
+  allocator: Allocator,
+  pools: readonly StoredPool[],
+  now: number,
+): void {
+  const entries = pools.flatMap(({ status }) => status.deleted ?? [])
+  for (const [service, all] of Map.groupBy(entries, (it) => it.service)) {
+    const ips = parseIps([...new Set(all.flatMap((it) => it.addresses))])
+    allocator.memory.restoreDeleted(service, ips.slice(0, MAX_FORMER))
+  }
+  restoreRetained(allocator.retained, pools, now)
+}
+
+/** Also retains the addresses of Services that were deleted while no controller was running. */
+function restoreRetained(
   addresses: RetainedAddresses,
   pools: readonly StoredPool[],
   now: number,

@@ -39,7 +39,18 @@ async function readAddresses(): Promise<Addresses> {
   return Object.fromEntries(await Promise.all(entries))
 }
 
+const allowSeveral = () =>
+  lab.kubectl(
+    '-n',
+    NAMESPACE,
+    'annotate',
+    'ipaddresspool',
+    namespace,
+    'bellwether.io/max-address-count=2',
+  )
+
 vips.before(async () => {
+  await allowSeveral()
   for (const [name, { spec, ...options }] of Object.entries(SERVICES)) {
     const ports = [{ name: 'http', port: portOf(name), targetPort: 80 }]
     await vips.expose(name, { ...options, spec: { ...spec, ports } })
@@ -99,6 +110,7 @@ async function restoreIntoNewInstallation(): Promise<void> {
   await uninstall()
   await installFull()
   await lab.apply(poolYaml(namespace, RIGHT))
+  await allowSeveral()
   for (const { metadata, spec } of backup) {
     const { name, annotations } = metadata
     const { clusterIP: _ip, clusterIPs: _ips, ...rest } = spec as Record<string, unknown>

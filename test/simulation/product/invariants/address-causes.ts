@@ -16,7 +16,6 @@ import { COSTS } from './costs.ts'
 import { findFullPorts } from './frame-invariant.ts'
 import { findPeriods, overlaps, pairsOf, valueAt, valuesIn } from './history.ts'
 import type { History, Period } from './history.ts'
-import { poolOf } from './observation.ts'
 import { withoutPrefix } from '../world/pools.ts'
 import type { Demand, Moment, Timeline } from './timeline.ts'
 import { servingPodsOf } from '../world/users.ts'
@@ -201,14 +200,7 @@ function findLateChanges(
       late(at, findApiReturn(history, unnoticed.until), loss.node),
     )
   })
-  // As in MetalLB, speakers keep their former configuration while no pool contains an address that is in use.
-  const rejections = findPeriods(history.states, (state) =>
-    state.services.some(({ ips }) => ips.some((ip) => !poolOf(state, ip))),
-  )
-  const ofPools = rejections.flatMap((period) =>
-    during(period).map(({ at }) => late(at, findApiReturn(history, period.until))),
-  )
-  return [...ofSteps, ...ofLosses, ...ofPools]
+  return [...ofSteps, ...ofLosses]
 }
 
 /** Returns the periods in which clients use a node without the API server because another speaker has failed or stopped. */

@@ -16,8 +16,6 @@ import { withoutPrefix } from '../world/pools.ts'
 
 /** A Service keeps an address that no pool contains for this time. */
 const GRACE_MS = 5000
-/** A Service gets an address back whose pool returns within a minute. The leader may change meanwhile. */
-const RETURN_MS = 80_000
 /** Until a new Service has its address: with a leader, and if that fails. */
 const ASSIGN_MS = { usual: 1000, failover: 20_000 }
 
@@ -89,14 +87,28 @@ function describeLateChange(
   return isJoined ? ', to a Service that has joined by its former key or port' : ''
 }
 
+/** Returns whether the Service gets an address back that a pool or a conflict has taken from it. No case lasts a day. */
+const isReturn = (
+  { history }: TimedEvidence,
+  service: AssignedService,
+  gained: readonly string[],
+  at: number,
+): boolean =>
+  valuesIn(history.states, 0, at).some((state) =>
+    findIn(state, service)?.ips.some(
+      (ip) =>
+        state.at < at &&
+        gained.includes(ip) &&
+        (!poolOf(state, ip) || hasConflict(state, service, [ip])),
+    ),
+  )
+
 export const ALLOCATION_INVARIANTS = {
   *'a Service loses an address only for a change of its own, or of the pools'(evidence) {
     const { history } = evidence
     for (const { at, before, was, is, lost, gained, versions } of findChanges(evidence)) {
       if (lost.length === 0) continue
-      const returns = valuesIn(history.states, at - RETURN_MS, at).some((state) =>
-        findIn(state, is)?.ips.some((ip) => gained.includes(ip) && !poolOf(state, ip)),
-      )
+      const returns = isReturn(evidence, is, gained, at)
       // Another host that comes before the first announcement was first.
       const isUnannounced = (ip: string, until: number) => {
         const last = history.states.findLastIndex(
@@ -137,13 +149,7 @@ export const ALLOCATION_INVARIANTS = {
 
   *'a Service keeps an address without a pool for 5 s'(evidence) {
     for (const { at, before, was, lost, gained, versions } of findChanges(evidence)) {
-      // After a corrected range, it returns at once to an address that a pool has taken from it.
-      const returns = evidence.history.states.some(
-        (state) =>
-          state.at < at &&
-          findIn(state, was)?.ips.some((ip) => gained.includes(ip) && !poolOf(state, ip)),
-      )
-      if (returns) continue
+      if (isReturn(evidence, was, gained, at)) continue
       const isUnchanged = versions.every(
         ({ state, service }) =>
           service.options === was.options && !requestsOthers(state, service, was.ips),

@@ -116,7 +116,7 @@ export function buildPool(settings: PoolSettings, name: string) {
         'bellwether.io/share-within-namespace': settings.rule === 'sharing' ? 'true' : null,
         'bellwether.io/prefix-from': hasPrefix ? 'eth0' : null,
         'bellwether.io/announce-classes': name === GATEWAY_POOL ? OTHER_CLASS : null,
-        'bellwether.io/max-address-count': limit(`${MAX_COUNT}`),
+        'bellwether.io/max-address-count': limit(`${MAX_COUNT}`) ?? '16',
         'bellwether.io/allow-egress': limit('false'),
         'bellwether.io/allow-all-nodes': limit('false'),
       },
