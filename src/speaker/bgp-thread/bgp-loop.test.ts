@@ -103,6 +103,32 @@ test('speaker/bgp-loop: announces the end of its routes before it withdraws them
   assert.deepEqual(peer.received.slice(-3), ['update', 'update', 'administrative shutdown'])
 })
 
+for (const isUndone of [false, true]) {
+  test(`speaker/bgp-loop: marks its routes before an edit ends the session${isUndone ? ', which stays if the edit is undone' : ''}`, async () => {
+    const clock = new FakeClock()
+    const { loop, messages, receive } = startLoop(clock)
+    loop.onMain({ kind: 'peers', peers: [settings('router')] })
+    loop.onMain({ kind: 'routes', routes: toPeerRoutes({ router: [route('10.0.0.3')] }) })
+    await prefixes('10.0.0.3/32')
+    const { peer, socket } = connections.at(-1) ?? assert.fail()
+    const isMarked = () =>
+      reading('routes', peer.routes).get('10.0.0.3/32')?.communities?.includes(0xffff_0000) === true
+    loop.onMain({ kind: 'peers', peers: [settings('router', { localAsn: 64502 })] })
+    await until('the community', () => isMarked() || socket.closed, { everyMs: 5 })
+    assert.ok(isMarked())
+    const reported = messages.findLast((it) => it.kind === 'sessions')
+    assert.equal(reported?.sessions[0]?.isOutdated, true, 'the turn is not over')
+
+    if (isUndone) loop.onMain({ kind: 'peers', peers: [settings('router')] })
+    await clock.advance(400)
+    await until('the end of the mark', () => !isMarked(), { everyMs: 5 })
+    assert.deepEqual(peer.prefixes, isUndone ? ['10.0.0.3/32'] : [])
+    loop.onMain({ kind: 'stop', timeoutMs: 100, isReplaced: false })
+    await clock.advance(1000)
+    await receive('stopped')
+  })
+}
+
 test('speaker/bgp-loop: routes that come just before the end are announced only as leaving', async () => {
   const { loop, receive } = startLoop()
   loop.onMain({ kind: 'peers', peers: [settings('router')] })

@@ -29,10 +29,12 @@ export class BgpLoop {
   readonly #deps: BgpLoopDeps
   /** By name of the BGPPeer, in the order of the last `peers`. */
   #sessions = new Map<string, SessionShell>()
+  /** Sessions that have marked their routes as leaving, and the settings that they get after LEAVING_MS. */
+  readonly #leaving = new Map<SessionShell, PeerSettings>()
   /** Undefined before the first `routes`. */
   #routes: ReadonlyMap<string, Map<string, Route>> | undefined
   readonly #reportSessions = oncePerTurn(() => {
-    const sessions = [...this.#sessions.values()].map(({ status }) => this.#toUnixTime(status))
+    const sessions = [...this.#sessions.values()].map((it) => this.#describe(it, it.status))
     this.#deps.toMain({ kind: 'sessions', sessions })
   })
   readonly #bfdReceivers = new BfdReceivers()
@@ -57,7 +59,7 @@ export class BgpLoop {
         for (const session of this.#sessions.values()) session.takeOver()
         return
       case 'view': {
-        const sessions = [...this.#sessions.values()].map(({ view }) => this.#toUnixTime(view))
+        const sessions = [...this.#sessions.values()].map((it) => this.#describe(it, it.view))
         return this.#deps.toMain({ kind: 'view', sessions })
       }
       case 'stop':
@@ -70,15 +72,41 @@ export class BgpLoop {
     const names = new Set(peers.map(({ name }) => name))
     // First: a renamed peer has the same address, and a router accepts only one session with this node.
     for (const [name, session] of before) {
-      if (!names.has(name)) void session.stop('peerDeconfigured')
+      if (names.has(name)) continue
+      this.#leaving.delete(session)
+      void session.stop('peerDeconfigured')
     }
     this.#sessions = new Map()
     for (const settings of peers) {
       const session = before.get(settings.name)
       this.#sessions.set(settings.name, session ?? this.#start(settings))
-      session?.setSettings(settings)
+      if (session) this.#edit(session, settings)
     }
     this.#reportSessions()
+  }
+
+  #edit(session: SessionShell, settings: PeerSettings): void {
+    const { name } = settings
+    if (this.#leaving.has(session)) return void this.#leaving.set(session, settings)
+    const mustWait = session.losesRoutesWith(settings) && this.#markRoutes(name, session)
+    if (!mustWait) return session.setSettings(settings)
+    this.#leaving.set(session, settings)
+    this.#deps.clock.after(LEAVING_MS, () => {
+      const latest = this.#leaving.get(session)
+      if (!latest || this.#isStopping) return
+      this.#leaving.delete(session)
+      session.setSettings(latest)
+      session.setRoutes(this.#routesOf(name))
+      this.#reportSessions()
+    })
+  }
+
+  /** Marks the routes of a session as leaving. Returns false if the peer has none. */
+  #markRoutes(name: string, session: SessionShell): boolean {
+    const routes = [...this.#routesOf(name)]
+    if (session.status.state !== 'established' || routes.length === 0) return false
+    session.setRoutes(new Map(routes.map(([key, it]) => [key, { ...it, isLeaving: true }])))
+    return true
   }
 
   #start(settings: PeerSettings): SessionShell {
@@ -91,6 +119,7 @@ export class BgpLoop {
   #changeRoutes(changes: PeerRouteChanges): void {
     this.#routes = applyRouteChanges(this.#routes, changes)
     for (const [name, session] of this.#sessions) {
+      if (this.#leaving.has(session)) continue
       session.setRoutes(this.#routesOf(name), changes.get(name)?.keys())
     }
   }
@@ -99,7 +128,8 @@ export class BgpLoop {
     return this.#routes?.get(peer) ?? new Map()
   }
 
-  #toUnixTime<T extends SessionStatus>(status: T): T {
+  /** Returns the status with Unix times. A leaving session is still outdated, or its turn would end too early. */
+  #describe<T extends SessionStatus>(session: SessionShell, status: T): T {
     const { clock, unixMs } = this.#deps
     const offset = Math.round(unixMs() - clock.now())
     // Only a step of the system's clock changes it: the same moment always gets the same Unix time.
@@ -109,6 +139,7 @@ export class BgpLoop {
       ...status,
       since: this.#unixOffset + since,
       ...(lastError && { lastError: { ...lastError, since: this.#unixOffset + lastError.since } }),
+      ...(this.#leaving.has(session) && { isOutdated: true }),
     }
   }
 
@@ -118,11 +149,7 @@ export class BgpLoop {
     const stopped = Promise.all(
       [...this.#sessions].map(async ([name, session]) => {
         if (isReplaced && session.canRestart) return session.stop('restart')
-        const routes = [...this.#routesOf(name)]
-        if (session.status.state === 'established' && routes.length > 0) {
-          session.setRoutes(new Map(routes.map(([key, it]) => [key, { ...it, isLeaving: true }])))
-          await delay(clock, LEAVING_MS)
-        }
+        if (this.#markRoutes(name, session)) await delay(clock, LEAVING_MS)
         return session.stop('administrativeShutdown')
       }),
     )

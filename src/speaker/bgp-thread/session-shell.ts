@@ -4,7 +4,7 @@
  */
 import { BgpSocket } from '../../adapters/sockets/bgp-socket.ts'
 import type { BgpSocketEvents } from '../../adapters/sockets/bgp-socket.ts'
-import { hasAddress } from '../../core/bgp/peer-settings.ts'
+import { hasAddress, hasOtherTimers, needsReconnect } from '../../core/bgp/peer-settings.ts'
 import type { PeerSettings } from '../../core/bgp/peer-settings.ts'
 import type { RouteTable } from '../../core/bgp/route-table.ts'
 import type { SessionEffect } from '../../core/bgp/session-effects.ts'
@@ -60,6 +60,15 @@ export class SessionShell {
   /** The peer keeps the routes if the speaker is replaced. */
   get canRestart(): boolean {
     return this.#session.canRestart
+  }
+
+  /** Returns whether the peer would lose the routes of an established session with these settings. */
+  losesRoutesWith(settings: PeerSettings): boolean {
+    if (!this.#isEstablished) return false
+    const before = this.#settings
+    // An unnumbered session has found its address itself.
+    const after = settings.interface ? { ...settings, address: before.address } : settings
+    return needsReconnect(before, after) || (hasOtherTimers(before, after) && !this.canRestart)
   }
 
   get view(): SessionView {

@@ -115,6 +115,8 @@ function startSessions() {
     },
   })
   async function settle(peers: readonly PeerSettings[]) {
+    // An edited session first marks its routes.
+    await clock.advance(400)
     for (let seconds = 0; seconds < 300; seconds++) {
       while (network.length > 0) network.shift()?.()
       if (peers.every(({ name }) => routers.get(name)?.peer.received.includes('keepalive'))) return
