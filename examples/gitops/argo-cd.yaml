@@ -20,6 +20,8 @@ spec:
       path: bellwether/pools
   syncPolicy:
     automated: { prune: true }
+    # The pools are refused until the webhook runs. `refresh` lets each attempt use the newest commit, and needs Argo CD 3.2 or newer.
+    retry: { limit: 20, refresh: true, backoff: { duration: 10s, factor: 2, maxDuration: 1m } }
     syncOptions: [CreateNamespace=true]
     managedNamespaceMetadata:
       labels: { pod-security.kubernetes.io/enforce: privileged }

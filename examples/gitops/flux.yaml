@@ -5,19 +5,17 @@ metadata: { name: bellwether, namespace: flux-system }
 spec:
   interval: 1h
   retryInterval: 1m
-  timeout: 10m
   sourceRef: { kind: GitRepository, name: flux-system }
   path: ./bellwether/flux-release
   prune: true
-  wait: true # ready only when Helm has installed the chart, which has the CRDs
 ---
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata: { name: bellwether-pools, namespace: flux-system }
 spec:
-  dependsOn: [{ name: bellwether }]
+  # No dependsOn: it would hold back a corrected BGPPeer while a speaker is not ready.
   interval: 1h
-  retryInterval: 1m
+  retryInterval: 1m # until Helm has installed the chart, which has the CRDs
   sourceRef: { kind: GitRepository, name: flux-system }
   path: ./bellwether/pools
   prune: true

@@ -1,4 +1,4 @@
-# The chart, with what the full manifest has. ../flux.yaml applies this folder before the pools.
+# The chart, with what the full manifest has. ../flux.yaml applies this folder.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -15,7 +15,7 @@ kind: HelmRelease
 metadata: { name: bellwether, namespace: metallb-system }
 spec:
   interval: 1h
-  # Otherwise, the pools would wait for good after one timeout. It needs Flux 2.7 or newer.
+  # Otherwise, one timeout ends the installation for good. It needs Flux 2.7 or newer.
   install: { strategy: { name: RetryOnFailure } }
   chart:
     spec:
