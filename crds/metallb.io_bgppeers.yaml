@@ -504,8 +504,8 @@ spec:
                       - since
                       - error
                 lastSessions:
-                  description: Nodes that have had a session. Until such a node boots, a new speaker there is ready
-                    only with a session. Bellwether extension.
+                  description: Nodes that have had a session. A new speaker there is ready only with a session, unless
+                    the node has booted and the revision is the same. Bellwether extension.
                   type: array
                   items:
                     type: object
@@ -517,11 +517,15 @@ spec:
                         type: string
                         format: date-time
                         description: Time at which its last session was established.
+                      revision:
+                        description: Revision of the last speaker pod that was ready with a session.
+                        type: string
                     required:
                       - node
                       - since
                 turn:
-                  description: Node that may now restart its session, to apply an edit. Bellwether extension.
+                  description: Node that may now restart its session, to apply an edit. The others wait until it has a
+                    session again. Bellwether extension.
                   type: object
                   properties:
                     node:

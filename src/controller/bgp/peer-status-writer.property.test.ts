@@ -107,7 +107,7 @@ const retryDuring = (ready: 'gone' | 'Unknown'): Step[] => {
 }
 
 test('controller/peer-status-writer: after any changes, the statuses are those of visiting all BGPPeers', async (t) => {
-  // No turn ends by its time.
+  // Both writers give a turn the same time.
   t.mock.timers.enable({ apis: ['Date'], now: Date.parse(LATER) })
   await fc.assert(fc.property(fc.array(step, { minLength: 10, maxLength: 40 }), checkHistory), {
     examples: [[retryDuring('gone')], [retryDuring('Unknown')]],

@@ -6,24 +6,35 @@ import { isDeepStrictEqual } from 'node:util'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
+import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { updateLastSessions } from '../../core/bgp/last-sessions.ts'
+import { selectsNode } from '../../core/bgp/node-config.ts'
 import { buildPeerStatus } from '../../core/bgp/peer-status.ts'
 import type { NodeSession } from '../../core/bgp/peer-status.ts'
-import { chooseTurn, endOfTurn } from '../../core/bgp/turns.ts'
+import { chooseTurn } from '../../core/bgp/turns.ts'
 import { findCondition } from '../../core/config/conditions.ts'
 import { canonicalJson } from '../../core/config/config-problem.ts'
 import { bgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import { configurationStateStatus, nodeOfState } from '../../core/config/crd/configuration-state.ts'
+import type { Labels } from '../../core/config/label-selector.ts'
 import { memoize } from '../../core/memoize.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
-import { BGP_PEERS, CONFIGURATION_STATES, NODES } from '../../ports/resources.ts'
+import { BGP_PEERS, CONFIGURATION_STATES, NODES, PODS } from '../../ports/resources.ts'
+import { parseSpeakerPod } from './speaker-pods.ts'
+import type { SpeakerPod } from './speaker-pods.ts'
 
 /** Many sessions change together, for example when a router restarts. */
 const MIN_INTERVAL_MS = 1000
+
+interface NodeFacts {
+  readonly labels: Labels
+  /** Undefined for a node that is ready, or whose state is not known. '': the condition has no time. */
+  readonly notReadySince: string | undefined
+}
 
 type Sessions = ReadonlyMap<string, readonly NodeSession[]>
 
@@ -37,7 +48,10 @@ export function writePeerStatuses(
   /** Sessions that the speakers report, by ConfigurationState. */
   const reported = new Map<string, readonly NodeSession[]>()
   /** All nodes, by name. The speakers of those that are not ready report no change. */
-  const nodes = new Map<string, { readonly notReadySince: string | undefined }>()
+  const nodes = new Map<string, NodeFacts>()
+  const pods = new Map<string, SpeakerPod>()
+  /** Those pods by node. */
+  let speakers: ReadonlyMap<string, readonly SpeakerPod[]> = new Map()
   /** By name of the BGPPeer. */
   let sessions: Sessions = new Map()
 
@@ -46,8 +60,7 @@ export function writePeerStatuses(
     const object = peers.objects.get(`${namespace}/${name}`)
     if (!object) return
     builtWith.set(object, listInputs(object))
-    const status = buildStatus(object, sessions.get(name) ?? [])
-    if (status.turn) queue.addAfter(name, endOfTurn(status.turn) - Date.now())
+    const status = buildStatus(object)
     if (canonicalJson(object['status']) === canonicalJson(status)) return
     const patch = {
       // The status depends on the stored one: an old version could give two nodes the turn.
@@ -63,23 +76,41 @@ export function writePeerStatuses(
     }
   })
 
-  const isNode = (name: string) => nodes.has(name)
-  const buildStatus = (peer: KubeObject, its: readonly NodeSession[]) => {
+  const buildStatus = (peer: KubeObject) => {
     const stored = statusOf(peer)
-    const onReadyNodes = its.filter(({ node }) => nodes.get(node)?.notReadySince === undefined)
-    const turn = chooseTurn(stored?.turn, onReadyNodes, Date.now())
-    return {
-      ...buildPeerStatus(its),
-      lastSessions: updateLastSessions(stored?.lastSessions ?? [], its, isNode),
-      ...(turn && { turn }),
+    const its = sessions.get(peer.metadata.name) ?? []
+    const established = new Map(its.filter((it) => it.established).map((it) => [it.node, it]))
+    const podsOf = (node: string) => speakers.get(node) ?? []
+    const lastSessions = updateLastSessions(
+      stored?.lastSessions ?? [],
+      // The report can still be that of the previous pod, but a pod that has lost the session does not become ready.
+      [...established.values()].map(({ node, since }) => {
+        const revision = podsOf(node).find(({ ready }) => ready)?.revision
+        return { node, since, revision }
+      }),
+      (node) => nodes.has(node),
+    )
+    const isReady = (node: string) => nodes.get(node)?.notReadySince === undefined
+    const restarting = lastSessions.filter(
+      ({ node }) =>
+        podsOf(node).some((it) => it.isDeleted || (!it.ready && !established.has(node))) &&
+        isReady(node) &&
+        selectsNode(peer, nodes.get(node)?.labels ?? {}),
+    )
+    const facts = {
+      sessions: its.filter(({ node }) => isReady(node)),
+      restarting,
+      isEdited: its.some(({ outdated }) => outdated),
     }
+    const turn = chooseTurn(stored?.turn, facts, Date.now())
+    return { ...buildPeerStatus(its), lastSessions, ...(turn && { turn }) }
   }
 
-  /** Returns what the status of this version of a BGPPeer depends on, beside the time. */
+  /** Returns what the status of this version of a BGPPeer depends on. */
   const listInputs = (peer: KubeObject): unknown => {
     const its = sessions.get(peer.metadata.name) ?? []
     const named = [...its, ...(statusOf(peer)?.lastSessions ?? [])]
-    return [its, named.map(({ node }) => nodes.get(node))]
+    return [its, named.map(({ node }) => [nodes.get(node), speakers.get(node)])]
   }
   /** The inputs when the status was last built. A Node can change between `update` and that moment, and change back. */
   const builtWith = new WeakMap<KubeObject, unknown>()
@@ -87,10 +118,11 @@ export function writePeerStatuses(
   const update = onceWithin(clock, MIN_INTERVAL_MS, () => {
     const all = [...reported.values()].flat().map((session) => {
       const since = nodes.get(session.node)?.notReadySince
-      if (since === undefined) return session
+      if (!since) return session
       return { ...session, established: false, since, error: 'node not ready' }
     })
     sessions = Map.groupBy(all, ({ peer }) => peer)
+    speakers = Map.groupBy(pods.values(), ({ node }) => node)
     onSessions(sessions)
     for (const peer of peers.objects.values()) {
       if (!isDeepStrictEqual(builtWith.get(peer), listInputs(peer))) queue.add(peer.metadata.name)
@@ -101,8 +133,10 @@ export function writePeerStatuses(
   })
   const peers = informers.watch(BGP_PEERS, { namespace }, () => undefined)
   informers.watch(CONFIGURATION_STATES, { namespace }, parseInto(reported, parseSessions))
-  const setNode = parseInto(nodes, (it) => ({ notReadySince: notReadySince(it) }))
-  informers.watch(NODES, {}, setNode)
+  informers.watch(NODES, {}, parseInto(nodes, parseNode))
+  // Without the permission to list them, the reports of the speakers must do.
+  const podOptions = { namespace, store: identityOf, optional: true }
+  informers.watch(PODS, podOptions, parseInto(pods, parseSpeakerPod))
   return queue
 }
 
@@ -116,8 +150,8 @@ function parseSessions({ metadata, status }: KubeObject): readonly NodeSession[]
   return sessions.map((session) => ({ ...session, node }))
 }
 
-/** Returns undefined for a node that is ready, or whose state is not known. */
-function notReadySince(node: KubeObject): string | undefined {
+function parseNode(node: KubeObject): NodeFacts {
   const ready = findCondition(node, 'Ready')
-  return ready && !ready.isTrue && ready.since !== '' ? ready.since : undefined
+  const notReadySince = ready && !ready.isTrue ? ready.since : undefined
+  return { labels: node.metadata.labels ?? {}, notReadySince }
 }

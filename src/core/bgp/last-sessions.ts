@@ -5,22 +5,40 @@
 import { compareText } from '../compare.ts'
 import type { BgpPeerStatus, LastSession } from '../config/crd/bgp-peer.ts'
 import { parseTime } from '../rfc3339.ts'
-import type { NodeSession } from './peer-status.ts'
 
-/** Adds the established `sessions` of one BGPPeer to the `stored` ones. */
+/** Adds the `established` sessions of one BGPPeer to the `stored` ones. One without a revision keeps the stored revision. */
 export function updateLastSessions(
   stored: readonly LastSession[],
-  sessions: readonly NodeSession[],
+  established: readonly LastSession[],
   isNode: (name: string) => boolean,
 ): LastSession[] {
-  const all = [...stored, ...sessions.filter(({ established }) => established)]
-  return [...new Map(all.map(({ node, since }) => [node, { node, since }])).values()]
+  const byNode = new Map(stored.map((it) => [it.node, it]))
+  for (const { node, since, revision = byNode.get(node)?.revision } of established) {
+    byNode.set(node, { node, since, ...(revision && { revision }) })
+  }
+  return [...byNode.values()]
     .filter(({ node }) => isNode(node))
     .sort((a, b) => compareText(a.node, b.node))
 }
 
-/** Returns whether the node has had a session since its boot. `bootedAt`: Unix time in ms, by the clock that also dates its sessions. */
-export const hadSession = (status: BgpPeerStatus, node: string, bootedAt: number): boolean =>
-  !!status.lastSessions?.some(
-    (it) => it.node === node && (parseTime(it.since) ?? -Infinity) > bootedAt,
-  )
+export interface StartedSpeaker {
+  readonly node: string
+  /** Of the pod template; '': not known. */
+  readonly revision: string
+  /** Unix time in ms, by the clock that also dates the sessions of the node. */
+  readonly bootedAt: number
+}
+
+/**
+ * Returns whether this speaker may be the reason that its node has lost a session. After a boot, only one of another revision may be:
+ * the router can be off for the same reason as the node was.
+ */
+export function mayHaveCostSession(
+  { lastSessions }: BgpPeerStatus,
+  { node, revision, bootedAt }: StartedSpeaker,
+): boolean {
+  const last = lastSessions?.find((it) => it.node === node)
+  if (!last) return false
+  const isUpdated = !!revision && !!last.revision && revision !== last.revision
+  return isUpdated || (parseTime(last.since) ?? -Infinity) > bootedAt
+}

@@ -2,33 +2,32 @@
  * Decides when the edit of a BGPPeer reaches the session of this node. If all nodes restarted their sessions at once, the router
  * would have no routes meanwhile.
  *
- * | state of a peer | its session has       | next state                                                                          |
- * | --------------- | --------------------- | ----------------------------------------------------------------------------------- |
- * | current         | the wanted settings   | outdated: by an edit that can end the session, while that is established            |
- * | outdated        | the previous settings | current: with the turn (turns.ts), when the session ends, or if the edit is undone  |
- *
- * Other edits, new peers and deleted ones apply at once. A turn serves only the edits before it: when a later one arrives, the
- * controller may have given the turn to the next node.
+ * An established session keeps its settings through an edit that can end it, and is then outdated (turns.ts). It gets the wanted ones
+ * with its turn, or when it ends. Other edits, new peers and deleted ones apply at once.
  */
+import type { Turn } from '../config/crd/bgp-peer.ts'
+import { formatTime } from '../rfc3339.ts'
 import { hasOtherTimers, needsReconnect } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
 
 export interface PeerEditFacts {
   /** As the objects have them. */
   readonly wanted: readonly PeerSettings[]
-  /** Names of the BGPPeers with an established session. */
-  readonly established: ReadonlySet<string>
+  /** The Unix time in ms at which each established session began, by name of the BGPPeer. */
+  readonly established: ReadonlyMap<string, number>
+  /** Those of this node, by name of the BGPPeer. A turn serves one session: the controller may already have passed it on. */
+  readonly turns: ReadonlyMap<string, Turn>
 }
 
-/** Returns the settings for the sessions. Those of an outdated peer are not among `wanted`. `turns`: BGPPeers whose turn has just come. */
+/** Returns the settings for the sessions. Those of an outdated peer are not among `wanted`. */
 export const applyEdits = (
   inForce: readonly PeerSettings[],
-  { wanted, established }: PeerEditFacts,
-  turns: readonly string[],
+  { wanted, established, turns }: PeerEditFacts,
 ): PeerSettings[] =>
   wanted.map((peer) => {
     const old = inForce.find(({ name }) => name === peer.name)
-    const mustWait = established.has(peer.name) && !turns.includes(peer.name)
+    const since = established.get(peer.name)
+    const mustWait = since !== undefined && turns.get(peer.name)?.sessionSince !== formatTime(since)
     return old && mustWait && canEndSession(old, peer) ? old : peer
   })
 

@@ -1,35 +1,55 @@
 /**
- * Lets the nodes apply an edit of a BGPPeer one after the other (peer-edits.ts). The controller stores the turn in the status of the
- * BGPPeer, so the next leader continues it.
+ * A change that has cost a node its session goes no further until a node has a session with it. No timer ends that wait.
  *
- * | the node that has the turn                 | the turn                                                   |
- * | ------------------------------------------ | ---------------------------------------------------------- |
- * | still has the old session, or none         | stays, for at most TURN_MS                                 |
- * | has a new session, or no longer waits      | goes to the next node that waits, in order of name         |
- * | is not ready, or has no speaker any more   | the same                                                   |
+ * An edit of a BGPPeer reaches a node with its turn, which the controller stores in the status of the BGPPeer. An update reaches it
+ * with a new pod, which also has all edits. A node without its session stops both: it keeps the turn, and its speaker is not ready
+ * (speaker/bgp/rollout-hold.ts).
+ *
+ * | state of a node | its session                                          | the turn                                              |
+ * | --------------- | ---------------------------------------------------- | ----------------------------------------------------- |
+ * | current         | has the wanted settings                              | goes to the next outdated node, in order of name      |
+ * | outdated        | has the previous ones (peer-edits.ts)                | stays until the node has restarted that session       |
+ * | without session | is down, or ends with the pod                        | stays; a restarting node gets it before outdated ones |
+ * | away            | is not known: the Node is not ready, or reports none | stays until another node is current                   |
+ *
+ * Only an outdated node needs a turn. So the wait also ends when the edit is taken back, or when the router ends the old sessions.
  */
 import { compareText } from '../compare.ts'
-import type { Turn } from '../config/crd/bgp-peer.ts'
-import { formatTime, parseTime } from '../rfc3339.ts'
+import type { LastSession, Turn } from '../config/crd/bgp-peer.ts'
+import { formatTime } from '../rfc3339.ts'
 import type { NodeSession } from './peer-status.ts'
 
-/** Time to take a wrong edit back. After it, a node without a router or without the API server no longer blocks the others. */
-export const TURN_MS = 120_000
+/** Of one BGPPeer. */
+export interface TurnFacts {
+  /** On nodes that are ready. */
+  readonly sessions: readonly NodeSession[]
+  /** The last sessions of the ready nodes whose speaker is being replaced, or waits for a session to become ready. */
+  readonly restarting: readonly LastSession[]
+  /** Whether any node is outdated, also one that is not ready: it may return with its session. */
+  readonly isEdited: boolean
+}
 
-/** Returns a Unix time in ms. */
-export const endOfTurn = ({ since }: Turn): number => (parseTime(since) ?? 0) + TURN_MS
-
-/** `sessions`: those of one BGPPeer, on nodes that are ready. `now`: Unix time in ms. */
+/** `now`: Unix time in ms. */
 export function chooseTurn(
   turn: Turn | undefined,
-  sessions: readonly NodeSession[],
+  facts: TurnFacts,
   now: number,
 ): Turn | undefined {
-  const own = sessions.find(({ node }) => node === turn?.node)
-  const isUnfinished =
-    own && (!own.established || (own.outdated && own.since === turn?.sessionSince))
-  if (turn && isUnfinished && now < endOfTurn(turn)) return turn
-  const waiting = sessions.filter((it) => it.outdated).sort((a, b) => compareText(a.node, b.node))
-  const next = waiting.find(({ node }) => compareText(node, turn?.node ?? '') > 0) ?? waiting[0]
+  if (turn && keepsTurn(turn, facts)) return turn
+  const waiting = facts.sessions
+    .filter((it) => it.outdated)
+    .sort((a, b) => compareText(a.node, b.node))
+  if (waiting.length === 0) return undefined
+  const next =
+    facts.restarting[0] ??
+    waiting.find(({ node }) => compareText(node, turn?.node ?? '') > 0) ??
+    waiting[0]
   return next && { node: next.node, since: formatTime(now), sessionSince: next.since }
+}
+
+function keepsTurn(turn: Turn, { sessions, restarting, isEdited }: TurnFacts): boolean {
+  if (restarting.some(({ node }) => node === turn.node)) return true
+  const own = sessions.find(({ node }) => node === turn.node)
+  if (!own) return isEdited && !sessions.some((it) => it.established && !it.outdated)
+  return !own.established || (!!own.outdated && own.since === turn.sessionSince)
 }

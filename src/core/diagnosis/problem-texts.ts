@@ -153,9 +153,9 @@ function explain(first: SpeakerProblem, problems: readonly SpeakerProblem[], por
       }
     case 'BGPSessionsLost':
       return {
-        text: `the new speaker on ${peers} gets no BGP session, although the node has had one: ${first.detail}. It stays not ready, which stops a rolling update`,
+        text: `since an update or an edit of a BGPPeer, the speaker on ${peers} gets no BGP session: ${first.detail}. It stays not ready, and the change goes no further`,
         remedy:
-          'correct the update or take it back. If the router is down on purpose, see docs/bgp-failures.md#an-update-stops',
+          'correct the change or take it back. If the router has yet to follow, or is down on purpose, see docs/bgp-failures.md#an-update-stops',
       }
     case 'ConnectionFilterInactive':
       return parseAdvice(
@@ -186,7 +186,7 @@ export const RESOLVED_MESSAGES = {
   KubeProxyNotResponding: 'kube-proxy answers again',
   KubeProxyRulesMissing: 'kube-proxy has rules for all addresses of this node',
   APIServerLost: 'this speaker no longer reports others that have lost the API server',
-  BGPSessionsLost: 'this speaker no longer stops a rolling update',
+  BGPSessionsLost: 'this speaker no longer stops a change',
   ConnectionFilterInactive: 'the connection filter works',
   ConnectionForwardingInactive: 'open connections survive when an address moves to this node',
 }

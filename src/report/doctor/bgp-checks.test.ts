@@ -72,6 +72,36 @@ test('doctor: names an edit that waits, and the hold time that is in force', () 
   assert.match(table, /w1 +established, edit waits +\S+ +90s/)
 })
 
+test('doctor: an edit has stopped if the node with the turn fails to connect, or is gone', () => {
+  const findEdit = (node: string, session: object) =>
+    problems(
+      {},
+      {
+        bgpPeers: [
+          {
+            metadata: { name: 'router' },
+            spec,
+            status: { turn: { node, since: SINCE, sessionSince: SINCE } },
+          },
+        ],
+        configurationStates: [
+          stateOf('w1', { bgpSessions: [{ ...ESTABLISHED, ...session }] }),
+          ...['w2', 'w3'].map((name) =>
+            stateOf(name, { bgpSessions: [{ ...ESTABLISHED, outdated: true }] }),
+          ),
+        ],
+      },
+    ).filter((it) => it.includes('an edit'))
+  const stoppedAt = (node: string) => [
+    `BGP settings error: an edit of BGPPeer/router has stopped at ${node}, which has no session; the previous settings stay in force on w2, w3`,
+  ]
+  assert.deepEqual(findEdit('w1', { established: false, error: 'bad peer AS' }), stoppedAt('w1'))
+  assert.deepEqual(findEdit('deleted', { established: false }), stoppedAt('deleted'))
+  assert.deepEqual(findEdit('w1', { established: false }), [
+    'BGP settings warning: an edit of BGPPeer/router is not in force yet on w2, w3; w1 has the turn',
+  ])
+})
+
 test('doctor: a speaker that holds a rollout is one problem, and its layer 2 counts as working', () => {
   const networkProblems = [{ reason: 'BGPSessionsLost', message: 'no session', subjects: ['w1'] }]
   const parts = {

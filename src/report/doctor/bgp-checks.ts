@@ -35,14 +35,24 @@ export function checkSpeakerBgp(index: SnapshotIndex, environment: ClusterEnviro
   }
 }
 
-function checkEdits({ sessions }: SnapshotIndex): Finding[] {
+function checkEdits({ sessions, snapshot }: SnapshotIndex): Finding[] {
   const outdated = sessions.filter((it) => it.outdated)
-  return [...Map.groupBy(outdated, ({ peer }) => peer)].map(([peer, its]) =>
-    warning(
-      `an edit of BGPPeer/${peer} is not in force yet on ${formatList(its.map(({ node }) => node))}`,
-      'wait until the controller has given each node its turn: docs/bgp-failures.md#changes-of-the-configuration',
-    ),
-  )
+  return [...Map.groupBy(outdated, ({ peer }) => peer)].map(([peer, its]) => {
+    const waiting = formatList(its.map(({ node }) => node))
+    const turn = snapshot.bgpTurns.get(peer)
+    const own = sessions.find((it) => it.peer === peer && it.node === turn)
+    // Each turn has a moment without a session, but without an error.
+    const isStopped = turn !== undefined && (!own || (!own.established && own.error !== undefined))
+    return isStopped
+      ? error(
+          `an edit of BGPPeer/${peer} has stopped at ${turn}, which has no session; the previous settings stay in force on ${waiting}`,
+          'correct the edit or take it back, unless the router has yet to follow: docs/bgp-failures.md#an-update-stops',
+        )
+      : warning(
+          `an edit of BGPPeer/${peer} is not in force yet on ${waiting}${turn ? `; ${turn} has the turn` : ''}`,
+          'wait until the controller has given each node its turn: docs/bgp-failures.md#changes-of-the-configuration',
+        )
+  })
 }
 
 /** The speakers connect to each peer, so their errors also say whether the port of the router is reachable. */

@@ -33,6 +33,8 @@ export interface BgpSessionsDeps {
   readonly startThread: (receive: (message: BgpToMain) => void) => BgpThread
   /** Takes all sessions, each time one of them changes. */
   readonly onSessions: (sessions: readonly SessionStatus[]) => void
+  /** Takes the settings in force, each time they may have changed. */
+  readonly onSettings?: (peers: readonly PeerSettings[]) => void
 }
 
 export class BgpSessions implements BgpBackend {
@@ -43,8 +45,7 @@ export class BgpSessions implements BgpBackend {
   /** Names of the BGPPeers that have had a session. */
   readonly #established = new Set<string>()
   #thread: BgpThread | undefined
-  #facts: PeerEditFacts = { wanted: [], established: new Set() }
-  #turns: ReadonlyMap<string, Turn> = new Map()
+  #facts: PeerEditFacts = { wanted: [], established: new Map(), turns: new Map() }
   /** The settings in force. */
   #peers: readonly PeerSettings[] = []
   #routes: PeerRoutes | undefined
@@ -66,10 +67,7 @@ export class BgpSessions implements BgpBackend {
   }
 
   setTurns(turns: ReadonlyMap<string, Turn>): void {
-    const isNew = (peer: string) => turns.get(peer)?.since !== this.#turns.get(peer)?.since
-    const begun = [...turns.keys()].filter(isNew)
-    this.#turns = turns
-    this.#applyEdits({}, begun)
+    this.#applyEdits({ turns })
   }
 
   setRoutes(routes: PeerRoutes, changes: PeerRouteChanges): void {
@@ -127,11 +125,12 @@ export class BgpSessions implements BgpBackend {
   }
 
   /** The thread answers new peers with its sessions, so each edit leads to a report, also one that waits. */
-  #applyEdits(changes: Partial<PeerEditFacts>, turns: readonly string[] = []): void {
+  #applyEdits(changes: Partial<PeerEditFacts>): void {
     const before = this.#peers
     this.#facts = { ...this.#facts, ...changes }
-    const peers = (this.#peers = applyEdits(before, this.#facts, turns))
+    const peers = (this.#peers = applyEdits(before, this.#facts))
     if (this.#stopping || (!changes.wanted && peers.every((it, i) => it === before[i]))) return
+    this.#deps.onSettings?.(peers)
     if (this.#thread) this.#thread.send({ kind: 'peers', peers })
     else this.#startIfNeeded()
   }
@@ -172,7 +171,7 @@ export class BgpSessions implements BgpBackend {
       this.#restartTimer = undefined
       this.#startIfNeeded()
     })
-    this.#applyEdits({ established: new Set() })
+    this.#applyEdits({ established: new Map() })
     const since = Date.now()
     const lastError = { text: 'the BGP thread of the speaker failed; it starts again', since }
     onSessions(
@@ -192,9 +191,9 @@ export class BgpSessions implements BgpBackend {
     switch (message.kind) {
       case 'sessions': {
         this.#startWait.endWithin(SESSIONS_TIMEOUT_MS)
-        const up = message.sessions.flatMap((it) => (it.state === 'established' ? it.peer : []))
-        for (const peer of up) this.#established.add(peer)
-        this.#applyEdits({ established: new Set(up) })
+        const up = message.sessions.filter(({ state }) => state === 'established')
+        for (const { peer } of up) this.#established.add(peer)
+        this.#applyEdits({ established: new Map(up.map(({ peer, since }) => [peer, since])) })
         return onSessions(message.sessions.map((it) => this.#markOutdated(it)))
       }
       case 'view':

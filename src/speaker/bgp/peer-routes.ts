@@ -21,7 +21,10 @@ export interface BgpAnnouncement {
 /** By Service. Undefined: this node does not announce it. */
 export type AnnouncementChanges = ReadonlyMap<string, BgpAnnouncement | undefined>
 
-type Peers = readonly Pick<PeerSettings, 'name' | 'families'>[]
+/** What decides which routes a peer gets. */
+export type Receiver = Pick<PeerSettings, 'name' | 'families'>
+
+type Peers = readonly Receiver[]
 
 /** Returns whether the routes of a Service become worse (core/bgp/lost-link.ts). */
 type StepsBack = (service: string) => boolean

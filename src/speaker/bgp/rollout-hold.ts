@@ -1,21 +1,19 @@
 /**
- * Keeps a new speaker not ready if its node has had BGP sessions (core/bgp/last-sessions.ts), and it gets none. A rolling update then
- * stops at this node, whichever value, image or backend is the cause. Nothing else in the speaker depends on this state.
+ * Keeps the speaker not ready while a change has cost its node a BGP session (core/bgp/turns.ts has the rule). A rolling update then
+ * stops at this node, whichever value, image or backend is the cause. The speaker holds in two cases:
  *
- * | state    | ready | next state                                                                                    |
- * | -------- | ----- | --------------------------------------------------------------------------------------------- |
- * | unknown  | yes   | the BGPPeers are listed: waiting if one selects the node, and has had a session with it since |
- * |          |       | its boot; otherwise released                                                                  |
- * | waiting  | no    | holding after SESSIONS_TIMEOUT_MS; released with any session, or when no such BGPPeer is left |
- * | holding  | no    | released in the same ways. Until then, it reports the problem BGPSessionsLost                 |
- * | released | yes   | none: a rolling update would replace all speakers at once if a router made them not ready     |
+ * - It is new, and has had no session yet, although its node has had one (core/bgp/last-sessions.ts).
+ * - It has the turn of a BGPPeer, and fails to connect to it. Only one node has that turn.
  *
- * The backend has its own, limited wait (start-wait.ts), which also covers the state unknown.
+ * No other loss of a session counts: a rolling update would replace all speakers at once if a router made them not ready.
+ * The backend has its own, limited wait (start-wait.ts), which also covers the time until the BGPPeers are listed.
  */
-import { hadSession } from '../../core/bgp/last-sessions.ts'
+import { mayHaveCostSession } from '../../core/bgp/last-sessions.ts'
+import type { StartedSpeaker } from '../../core/bgp/last-sessions.ts'
 import type { SessionStatus } from '../../core/bgp/session-view.ts'
 import type { BgpPeerStatus } from '../../core/config/crd/bgp-peer.ts'
 import type { Clock } from '../../ports/clock.ts'
+import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { SESSIONS_TIMEOUT_MS } from './start-wait.ts'
 
 const NOT_STARTED = 'not started: see the ConfigurationState and the log of this speaker'
@@ -24,66 +22,67 @@ const NO_FRR_REPORT = 'no report from frr-k8s: if it is not installed, set --bgp
 
 export interface RolloutHoldDeps {
   readonly clock: Clock
-  /** Name of this node. */
-  readonly self: string
   readonly usesFrr: boolean
-  /** Returns the Unix time of its boot, in ms. */
-  readonly bootedAt: () => number
-  /** Takes the errors of the missing sessions. Undefined: the speaker does not hold the update. */
+  readonly describeSelf: () => StartedSpeaker
+  /** Takes the errors of the sessions that have been missing for SESSIONS_TIMEOUT_MS. Undefined: there are none. */
   readonly report: (errors: string | undefined) => void
 }
 
 export class RolloutHold {
   readonly #deps: RolloutHoldDeps
-  #state: 'unknown' | 'waiting' | 'holding' | 'released' = 'unknown'
-  /** Names of the BGPPeers with which the node has had a session. */
-  #peers: readonly string[] = []
+  readonly #timer: DeadlineTimer
+  #statuses: ReadonlyMap<string, BgpPeerStatus> = new Map()
   #sessions: readonly SessionStatus[] = []
+  /** False from the first session on, or once no BGPPeer expects one. */
+  #isNew = true
+  /** Undefined: the speaker does not hold. */
+  #hold: { readonly errors: string; readonly reportAt: number } | undefined
 
   constructor(deps: RolloutHoldDeps) {
     this.#deps = deps
+    this.#timer = new DeadlineTimer(deps.clock, () => this.#update())
   }
 
   /** Takes the status of each BGPPeer that selects this node, by name. That includes invalid ones, and those without their Secret. */
   setStatuses(statuses: ReadonlyMap<string, BgpPeerStatus>): void {
-    if (this.#state === 'released') return
-    const { clock, self, bootedAt } = this.#deps
-    this.#peers = [...statuses].flatMap(([name, it]) =>
-      hadSession(it, self, bootedAt()) ? name : [],
-    )
-    if (this.#peers.length === 0) this.#state = 'released'
-    if (this.#state === 'unknown') {
-      this.#state = 'waiting'
-      clock.after(SESSIONS_TIMEOUT_MS, () => {
-        if (this.#state === 'waiting') this.#state = 'holding'
-        this.#report()
-      })
-    }
-    this.#report()
+    const self = this.#deps.describeSelf()
+    this.#statuses = statuses
+    this.#isNew &&= statuses.values().some((it) => mayHaveCostSession(it, self))
+    this.#update()
   }
 
   /** Takes all sessions of this node. */
   setSessions(sessions: readonly SessionStatus[]): void {
     this.#sessions = sessions
-    if (sessions.some(({ state }) => state === 'established')) this.#state = 'released'
-    this.#report()
+    this.#isNew &&= sessions.every(({ state }) => state !== 'established')
+    this.#update()
   }
 
   notReady(): string[] {
-    const isHeld = this.#state === 'waiting' || this.#state === 'holding'
-    return isHeld ? [`no BGP session, although this node has had one: ${this.#errors}`] : []
+    return this.#hold
+      ? [`no BGP session, although this node has had one: ${this.#hold.errors}`]
+      : []
   }
 
-  #report(): void {
-    this.#deps.report(this.#state === 'holding' ? this.#errors : undefined)
+  #update(): void {
+    const { clock, report } = this.#deps
+    const now = clock.now()
+    const errors = this.#listErrors().join('; ')
+    const reportAt = this.#hold?.reportAt ?? now + SESSIONS_TIMEOUT_MS
+    this.#hold = errors ? { errors, reportAt } : undefined
+    this.#timer.set(errors && now < reportAt ? reportAt : Infinity)
+    report(now < reportAt ? undefined : this.#hold?.errors)
   }
 
-  get #errors(): string {
-    const errorOf = (name: string) => {
+  #listErrors(): string[] {
+    const self = this.#deps.describeSelf()
+    const unreported = this.#deps.usesFrr ? NO_FRR_REPORT : NOT_STARTED
+    return [...this.#statuses].flatMap(([name, status]) => {
       const session = this.#sessions.find(({ peer }) => peer === name)
-      if (!session) return this.#deps.usesFrr ? NO_FRR_REPORT : NOT_STARTED
-      return session.lastError?.text ?? 'not established yet'
-    }
-    return this.#peers.map((name) => `BGPPeer ${name}: ${errorOf(name)}`).join('; ')
+      const failsInTurn = status.turn?.node === self.node && session?.lastError
+      if (!failsInTurn && !(this.#isNew && mayHaveCostSession(status, self))) return []
+      const error = session ? (session.lastError?.text ?? 'not established yet') : unreported
+      return `BGPPeer ${name}: ${error}`
+    })
   }
 }

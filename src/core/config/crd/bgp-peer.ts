@@ -206,6 +206,7 @@ const count = (description: string) => z.int().min(0).optional().describe(descri
 const lastSession = z.object({
   node: z.string().describe('Name of the node.'),
   since: time('Time at which its last session was established.'),
+  revision: text('Revision of the last speaker pod that was ready with a session.'),
 })
 
 const turn = z.object({
@@ -242,11 +243,13 @@ export const bgpPeerStatus = z.object({
     .array(lastSession)
     .optional()
     .describe(
-      'Nodes that have had a session. Until such a node boots, a new speaker there is ready only with a session. Bellwether extension.',
+      'Nodes that have had a session. A new speaker there is ready only with a session, unless the node has booted and the revision is the same. Bellwether extension.',
     ),
   turn: turn
     .optional()
-    .describe('Node that may now restart its session, to apply an edit. Bellwether extension.'),
+    .describe(
+      'Node that may now restart its session, to apply an edit. The others wait until it has a session again. Bellwether extension.',
+    ),
 })
 
 export type BgpPeerStatus = z.infer<typeof bgpPeerStatus>

@@ -62,8 +62,8 @@ async function rolledOut(): Promise<void> {
 }
 
 /** Waits until one speaker reports the `error`, and checks that the others were left alone. */
-async function stopsWith(error: RegExp, update: () => Promise<unknown>): Promise<void> {
-  await nextHops(3)
+async function stopsWith(error: RegExp, update: () => Promise<unknown>, hops = 3): Promise<void> {
+  await nextHops(hops)
   const before = new Set((await pods(lab, 'speaker')).values())
   await update()
   const findNew = async () =>
@@ -103,6 +103,26 @@ test('e2e/bad-update: a wrong password stays on one node until it is taken back'
   await nextHops(3)
 })
 
+test('e2e/bad-update: a wrong AS number stays on one node, also in an update, until all pods are deleted', async () => {
+  await editPeer({ peerASN: 65099 })
+  try {
+    await passes('the report', async () => {
+      const { out } = await plugin('doctor')
+      assert.match(out, /BGPSessionsLost/)
+      assert.match(out, /an edit of BGPPeer\S+ has stopped at/)
+    })
+    await stopsWith(/AS/, () => setEnv('UPDATE=1'), 2)
+    await kubectl('delete', 'pod', '-l', 'component=speaker')
+    await nextHops(0)
+  } finally {
+    await editPeer({ peerASN: 65000 })
+    await nextHops(3)
+    await speakersReady(lab)
+    await setEnv('UPDATE-')
+  }
+  await rolledOut()
+})
+
 test('e2e/bad-update: a wrong backend stops at the first node, and the next update mends it', async () => {
   try {
     await stopsWith(/frr-k8s|FRRConfiguration/, () => setEnv('BELLWETHER_BGP_BACKEND=frr-k8s'))
@@ -119,7 +139,7 @@ test('e2e/bad-update: a closed port stops at the first node, until the operator 
   )
   try {
     await stopsWith(/connection refused/, () => setEnv('UPDATE=1'))
-    const patch = '{"status":{"lastSessions":null}}'
+    const patch = '{"status":{"lastSessions":null,"turn":null}}'
     await kubectl('patch', PEER, '--subresource=status', '--type=merge', '-p', patch)
     await nextHops(1)
   } finally {

@@ -86,7 +86,11 @@ async function shortenHoldTime(t: TestContext, nodes: string[], settings: Partia
   for (const { sessions } of speakers) sessions.setPeers([{ ...peer, holdTimeMs: 30_000 }])
   let turn: Turn | undefined
   await until('the new hold time', () => {
-    turn = chooseTurn(turn, [...reported.values()], Date.now())
+    turn = chooseTurn(
+      turn,
+      { sessions: [...reported.values()], restarting: [], isEdited: true },
+      Date.now(),
+    )
     for (const { node, sessions } of speakers) {
       sessions.setTurns(new Map(turn?.node === node ? [['router', turn]] : []))
     }

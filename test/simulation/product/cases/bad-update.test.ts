@@ -4,7 +4,14 @@ import { test } from 'node:test'
 import { BGP_PEERS, SERVICE_L2_STATUSES } from '../../../../src/ports/resources.ts'
 import { perform } from '../world/perform.ts'
 import type { World } from '../world/world.ts'
-import { PEER, editPeer, messagesOf, nextHopsOf, withBgpCluster } from './bgp-cluster.ts'
+import {
+  PEER,
+  editPeer,
+  messagesOf,
+  nextHopsOf,
+  updateSpeakers,
+  withBgpCluster,
+} from './bgp-cluster.ts'
 
 const FAULTS: Record<string, readonly [(world: World) => void, RegExp]> = {
   'a wrong backend': [
@@ -47,6 +54,22 @@ for (const nodes of [1, 3]) {
         assert.deepEqual([countReady(), nextHopsOf(world)], [nodes, namesOf(world)])
       }))
   }
+}
+
+for (const [node, others] of [
+  ['w1', ['w2', 'w3']],
+  ['w3', ['w2']],
+] as const) {
+  test(`sim/bad-update: after a reboot of ${node}, an update stays stopped`, () =>
+    withBgpCluster(3, async (world) => {
+      world.installation = { plain: true, bgpBackend: 'frr-k8s' }
+      updateSpeakers(world)
+      await world.clock.advance(60_000)
+      void perform(world, { do: 'reboot', node, ms: 70_000 })
+      await world.clock.advance(200_000)
+      const ready = world.speakers.flatMap((it) => (it.isReady ? it.node.name : []))
+      assert.deepEqual([nextHopsOf(world), ready], [others, others])
+    }))
 }
 
 const stopRouter = ({ router }: World) => {

@@ -1,21 +1,19 @@
 /** Edits of a BGPPeer that need new sessions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ROUTER } from '../world/administrator.ts'
 import { perform } from '../world/perform.ts'
 import type { World } from '../world/world.ts'
-import { editPeer, nextHopsOf, sessionsOf, withBgpCluster } from './bgp-cluster.ts'
+import {
+  editPeer,
+  nextHopsOf,
+  sessionsOf,
+  updateSpeakers,
+  watchNextHops,
+  withBgpCluster,
+} from './bgp-cluster.ts'
 
 const TIMERS = { holdTime: '3s', keepaliveTime: '1s' }
-
-/** Returns the smallest number of next hops in this time. */
-async function watchNextHops(world: World, ms: number): Promise<number> {
-  let least = Infinity
-  for (let passed = 0; passed < ms; passed += 100) {
-    await world.clock.advance(100)
-    least = Math.min(least, nextHopsOf(world).length)
-  }
-  return least
-}
 
 const changedNodes = (world: World): string[] =>
   sessionsOf(world).flatMap((it) => (it.holdTimeSeconds === 3 && !it.outdated ? it.node : []))
@@ -36,17 +34,6 @@ for (const [what, spec] of [
       assert.ok(sessionsOf(world).every(({ outdated }) => !outdated))
     }))
 }
-
-test('sim/peer-edits: a wrong edit that is taken back in time costs one node', () =>
-  withBgpCluster(3, async (world) => {
-    world.router.fault = 'silent'
-    await editPeer(world, { password: 'wrong' })
-    assert.equal(await watchNextHops(world, 100_000), 2)
-    world.router.fault = undefined
-    await editPeer(world, { password: null })
-    assert.equal(await watchNextHops(world, 30_000), 2)
-    assert.deepEqual([nextHopsOf(world).length, world.router.withdrawn.length], [3, 1])
-  }))
 
 for (const delayMs of [0, 400, 800, 1200, 1600]) {
   test(`sim/peer-edits: a second edit, ${delayMs} ms after the last new session, waits for new turns`, () =>
@@ -72,13 +59,54 @@ test('sim/peer-edits: sessions that are down need no turn', () =>
     assert.deepEqual(changedNodes(world), ['w1', 'w2', 'w3'])
   }))
 
-for (const part of ['power', 'api'] as const) {
-  test(`sim/peer-edits: a node that loses its ${part} before its turn does not block the next`, () =>
-    withBgpCluster(4, async (world) => {
-      await editPeer(world, TIMERS)
-      await world.clock.advance(2500)
-      void perform(world, { do: 'fail', node: 'w3', part })
-      assert.ok((await watchNextHops(world, 150_000)) >= 2)
-      assert.deepEqual(changedNodes(world), ['w1', 'w2', 'w4'])
-    }))
-}
+test('sim/peer-edits: a node that loses its power before its turn does not block the next', () =>
+  withBgpCluster(4, async (world) => {
+    await editPeer(world, TIMERS)
+    await world.clock.advance(2500)
+    void perform(world, { do: 'fail', node: 'w3', part: 'power' })
+    assert.ok((await watchNextHops(world, 60_000)) >= 2)
+    assert.deepEqual(changedNodes(world), ['w1', 'w2', 'w4'])
+  }))
+
+test('sim/peer-edits: a ready node whose speaker has lost the API server takes its turn when that is back', () =>
+  withBgpCluster(4, async (world) => {
+    await editPeer(world, TIMERS)
+    await world.clock.advance(2500)
+    void perform(world, { do: 'fail', node: 'w3', part: 'api' })
+    assert.ok((await watchNextHops(world, 150_000)) >= 2)
+    assert.deepEqual(changedNodes(world), ['w1', 'w2'])
+    void perform(world, { do: 'repair' })
+    assert.ok((await watchNextHops(world, 90_000)) >= 2)
+    assert.deepEqual(changedNodes(world), ['w1', 'w2', 'w3', 'w4'])
+  }))
+
+test('sim/peer-edits: a session keeps the routes of its IP family until its turn', () =>
+  withBgpCluster(3, async (world) => {
+    await editPeer(world, { dualStackAddressFamily: false })
+    await world.clock.advance(30_000)
+    world.router.fault = 'silent'
+    await editPeer(world, { peerAddress: 'fd00::254' })
+    assert.equal(await watchNextHops(world, 30_000), 2)
+    world.router.fault = undefined
+    await editPeer(world, { peerAddress: ROUTER.address })
+    assert.equal(await watchNextHops(world, 30_000), 2)
+    assert.equal(nextHopsOf(world).length, 3)
+  }))
+
+test('sim/peer-edits: a turn that begins during a good update leaves a route, and both end', () =>
+  withBgpCluster(3, async (world) => {
+    await editPeer(world, TIMERS)
+    updateSpeakers(world, ['w3', 'w2', 'w1'])
+    assert.ok((await watchNextHops(world, 90_000)) >= 1)
+    assert.deepEqual(changedNodes(world), ['w1', 'w2', 'w3'])
+    assert.ok(world.speakers.every((it) => it.isReady && it.revision === world.revision))
+  }))
+
+test('sim/peer-edits: new pods apply an edit at once, also without a controller', () =>
+  withBgpCluster(3, async (world) => {
+    for (const it of world.controllers) it.powerOff()
+    await editPeer(world, TIMERS)
+    void perform(world, { do: 'replaceSpeakers', atOnce: true })
+    await world.clock.advance(15_000)
+    assert.deepEqual([changedNodes(world), nextHopsOf(world).length], [['w1', 'w2', 'w3'], 3])
+  }))

@@ -151,8 +151,9 @@ export class Replica {
     this.revision = this.#deps.getRevision()
     this.isReady = false
     this.kill()
+    const labels = { app: 'metallb', component, 'controller-revision-hash': `${this.revision}` }
     await cluster.create(PODS, {
-      metadata: { ...this.#ref, labels: { app: 'metallb', component } },
+      metadata: { ...this.#ref, labels },
       spec: { nodeName: node.name, containers: [{ args: getArgs() }] },
       status: { phase: 'Running', podIP: node.address },
     })
