@@ -6,7 +6,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
-import { identityOf } from '../../adapters/kubernetes/reflector-store.ts'
 import { onceWithin } from '../../adapters/process/once-per-turn.ts'
 import { WorkQueue } from '../../adapters/process/work-queue.ts'
 import { updateLastSessions } from '../../core/bgp/last-sessions.ts'
@@ -22,8 +21,8 @@ import type { Labels } from '../../core/config/label-selector.ts'
 import { memoize } from '../../core/memoize.ts'
 import type { ClusterDeps } from '../../ports/cluster-deps.ts'
 import { hasStatus } from '../../ports/cluster.ts'
-import type { KubeObject } from '../../ports/cluster.ts'
-import { BGP_PEERS, CONFIGURATION_STATES, NODES, PODS } from '../../ports/resources.ts'
+import type { Change, KubeObject } from '../../ports/cluster.ts'
+import { BGP_PEERS, CONFIGURATION_STATES, NODES } from '../../ports/resources.ts'
 import { parseSpeakerPod } from './speaker-pods.ts'
 import type { SpeakerPod } from './speaker-pods.ts'
 
@@ -38,12 +37,17 @@ interface NodeFacts {
 
 type Sessions = ReadonlyMap<string, readonly NodeSession[]>
 
-/** Returns the queue of writes. `onSessions`: called with the sessions by name of the BGPPeer. */
+export interface PeerStatusWriter extends Pick<WorkQueue, 'idle'> {
+  /** Takes each change of a pod of the namespace. */
+  onPodChange(change: Change): void
+}
+
+/** `onSessions`: called with the sessions by name of the BGPPeer. */
 export function writePeerStatuses(
   deps: ClusterDeps,
   namespace: string,
   onSessions: (sessions: Sessions) => void = () => undefined,
-): Pick<WorkQueue, 'idle'> {
+): PeerStatusWriter {
   const { cluster, clock, log, signal } = deps
   /** Sessions that the speakers report, by ConfigurationState. */
   const reported = new Map<string, readonly NodeSession[]>()
@@ -128,16 +132,20 @@ export function writePeerStatuses(
       if (!isDeepStrictEqual(builtWith.get(peer), listInputs(peer))) queue.add(peer.metadata.name)
     }
   })
-  const informers = new InformerGroup(deps, () => {
-    if (peers.objects.size > 0) update()
-  })
+  const onChange = () => {
+    if (informers.synced && peers.objects.size > 0) update()
+  }
+  const informers: InformerGroup = new InformerGroup(deps, onChange)
   const peers = informers.watch(BGP_PEERS, { namespace }, () => undefined)
   informers.watch(CONFIGURATION_STATES, { namespace }, parseInto(reported, parseSessions))
   informers.watch(NODES, {}, parseInto(nodes, parseNode))
-  // Without the permission to list them, the reports of the speakers must do.
-  const podOptions = { namespace, store: identityOf, optional: true }
-  informers.watch(PODS, podOptions, parseInto(pods, parseSpeakerPod))
-  return queue
+  const setPod = parseInto(pods, parseSpeakerPod)
+  return {
+    idle: () => queue.idle(),
+    onPodChange(change) {
+      if (setPod(change) !== 'unchanged') onChange()
+    },
+  }
 }
 
 const statusOf = memoize(({ status }: KubeObject) => bgpPeerStatus.safeParse(status).data)

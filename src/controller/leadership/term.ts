@@ -62,6 +62,7 @@ export async function runTerm(termDeps: TermDeps, signal: AbortSignal): Promise<
     {
       recordEvent,
       onAllocated: (ms) => metrics.observeAllocation(ms),
+      onPodChange: (change) => peerStatuses.onPodChange(change),
       onUsage(allocator) {
         metrics.setUsage(() => countUsage(allocator.ledger))
         openElb?.statuses.update({ ledger: allocator.ledger })
