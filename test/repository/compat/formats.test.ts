@@ -87,3 +87,13 @@ test('compat/formats: the Services of 5.yaml get their addresses without a statu
   await it.waitUntilIdle()
   assert.deepEqual(await it.addresses(), { ...before, moved: ['10.0.8.9'] })
 })
+
+test('compat/formats: the displaced and the deleted Service of 6.yaml return to their addresses', async () => {
+  const it = await load(parse(readFileSync(join(FOLDER, '6.yaml'), 'utf8')) as Recording)
+  it.start()
+  await it.pool('typo', { addresses: ['10.0.7.0/28'] })
+  await it.service('gone', {}, { annotations: { 'metallb.io/address-pool': 'typo' } })
+  await it.waitUntilIdle()
+  const { displaced, gone } = await it.addresses()
+  assert.deepEqual({ displaced, gone }, { displaced: ['10.0.7.0'], gone: ['10.0.7.12'] })
+})
