@@ -19,9 +19,12 @@ import { Throttle } from '../throttle.ts'
 /** Pause after each run, as a multiple of its duration. Status and events can wait longer than other speakers. */
 const PUBLISH_REST_FACTOR = 1
 const OWNERS_REST_FACTOR = 3
-/** Thousands of descriptions in one turn of the event loop would keep this thread from gossip. */
+/** Thousands of descriptions in one turn of the event loop would exceed the limit of 100 ms for this thread. */
 const MAX_ADDRESSES_PER_TURN = 500
-/** The first election changes all addresses. If it takes longer, gossip gets a turn before its publication. A failover never waits. */
+/**
+ * The first election changes all addresses. If it takes longer, gossip gets a turn before its publication, since a turn of this
+ * thread has a limit of 100 ms. A failover never waits.
+ */
 const LONG_ELECTION_MS = 40
 
 export interface OwnershipPublisherDeps {

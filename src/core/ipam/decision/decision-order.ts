@@ -10,8 +10,6 @@ import { recordOf } from '../stored/stored-addresses.ts'
 
 /** A Service that returns to its address can free that of the next one. Users can build long chains. */
 const MAX_ROUNDS = 4
-/** A look at one record takes less time than reading the clock. */
-const ITEMS_PER_STEP = 100
 
 /**
  * Yields each item once: first those whose Service gets a former address, then the others in their order. The caller must converge
@@ -26,10 +24,10 @@ export function* formerFirst<T extends { readonly service: Service }>(
   for (let round = 0, count = -1; round < MAX_ROUNDS && count < done.size; round++) {
     count = done.size
     const candidates: ({ readonly item: T } & Available)[] = []
-    for (const [index, item] of items.entries()) {
+    for (const item of items) {
       const available = done.has(item) ? undefined : findAvailable(allocator, item.service, now)
       if (available) candidates.push({ item, ...available })
-      if (index % ITEMS_PER_STEP === ITEMS_PER_STEP - 1) yield
+      yield
     }
     // If two Services have had an address, it goes to the one that has had fewer others since.
     for (const { item, ips } of candidates.sort((a, b) => a.rank - b.rank)) {
