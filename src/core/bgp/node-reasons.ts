@@ -12,7 +12,7 @@ import { memoize } from '../memoize.ts'
 import { isRouteFor } from './advertised-routes.ts'
 import { carries } from './carried-routes.ts'
 import type { SessionOf } from './carried-routes.ts'
-import { findOfPool, matchesNode, peersOfNode } from './selection.ts'
+import { findOfPool, findRoutedPool, matchesNode, peersOfNode } from './selection.ts'
 import { findServiceRoutes, hasProblem } from './service-routes.ts'
 import type { NoRouteReason, ServiceRoutes, ServiceRoutesInput } from './service-routes.ts'
 import { toPeerSettings } from './session-settings.ts'
@@ -166,13 +166,14 @@ function evaluate(input: UnannouncedInput): { common: Evaluation; own: Obstacles
 /** Returns all that the obstacles depend on, beside nodes, speakers, peers and sessions. Names of pools and tenants do not matter. */
 function describeInput(input: UnannouncedInput): string {
   const { service, endpoints, config, allAdvertisements } = input
-  const pools = groupByPool(addressesOf(service, config)).map(({ pool, addresses }) => {
+  const pools = groupByPool(addressesOf(service, config)).map((group) => {
+    const pool = findRoutedPool(service, group, allAdvertisements)
     if (!pool) return 'none'
     const { all, ofService } = findOfPool(allAdvertisements, pool.name)
     const own = ofService(service.labels).map(
       (it) => describeRules(it) + it.unaggregatedPools.includes(pool.name),
     )
-    const families = addresses.map(({ ip }) => [ip.family, isServed(endpoints, ip.family)])
+    const families = group.addresses.map(({ ip }) => [ip.family, isServed(endpoints, ip.family)])
     return [families, describeNodes(all), own].join(' ')
   })
   const isServing = endpoints.some(({ serving }) => serving)

@@ -22,7 +22,12 @@ export interface ServiceAddress extends StoredHome {
   readonly ip: Ip
   /** Undefined: no pool contains it. */
   readonly pool: Pool | undefined
-  /** L2Advertisements of the pool that select the Service. */
+  /**
+   * Other pools that contain it, too, as while a pool is renamed. If no advertisement of `pool` selects the Service, those of the
+   * first of these that has one apply, for layer 2 and for BGP separately.
+   */
+  readonly otherPools: readonly Pool[]
+  /** L2Advertisements that select the pool and the Service. */
   readonly advertisements: readonly L2Advertisement[]
   /** When it moves, it prefers nodes with a ready pod. */
   readonly prefersPods: boolean
@@ -60,11 +65,16 @@ export function addressesOf(
   const fallback = recorded?.isIncomplete ? recorded : undefined
   return ips.map((ip) => {
     const pool = commonPool ?? findPool([ip], config, recorded) ?? fallback
-    const advertisements = pool ? findAdvertisements(service, pool, config) : []
+    const otherPools = pool?.overlaps
+      ? poolsAt(config.pools, ip).filter((it) => it !== pool)
+      : NO_POOLS
+    const ofPool = (it: Pool) => findAdvertisements(service, it, config)
+    const advertisements = pool ? ofPool(findAdvertisedPool(pool, otherPools, ofPool)) : []
     const { home, spread } = storedHomeOf(service, ip)
     return {
       ip,
       pool,
+      otherPools,
       advertisements,
       home,
       spread,
@@ -73,6 +83,18 @@ export function addressesOf(
       egress: egress && !pool?.forbidsEgress,
     }
   })
+}
+
+const NO_POOLS: readonly Pool[] = []
+
+/** Returns the pool whose advertisements of one protocol apply to an address. */
+export function findAdvertisedPool(
+  pool: Pool,
+  otherPools: readonly Pool[],
+  advertisementsOf: (pool: Pool) => readonly unknown[],
+): Pool {
+  if (otherPools.length === 0) return pool
+  return [pool, ...otherPools].find((it) => advertisementsOf(it).length > 0) ?? pool
 }
 
 /** Returns one home node, one for each address of a family, or none. */
@@ -104,20 +126,22 @@ export function storedHomeOf(service: Service, ip: Ip): StoredHome {
   return { home: homes[index], spread: { homes, index } }
 }
 
-/** Addresses of one Service in the same pool. They have the same advertisements. */
-export interface PoolAddresses extends Pick<ServiceAddress, 'pool' | 'advertisements'> {
+/** Addresses of one Service in the same pools. They have the same advertisements. */
+export interface PoolAddresses extends Pick<
+  ServiceAddress,
+  'pool' | 'otherPools' | 'advertisements'
+> {
   readonly addresses: readonly ServiceAddress[]
 }
 
 export const groupByPool = (addresses: readonly ServiceAddress[]): PoolAddresses[] =>
-  Array.from(
-    Map.groupBy(addresses, ({ pool }) => pool),
-    ([pool, addresses]) => ({
-      pool,
-      advertisements: addresses[0]?.advertisements ?? [],
-      addresses,
-    }),
-  )
+  Array.from(Map.groupBy(addresses, keyOfPools).values(), (addresses) => {
+    const { pool, otherPools = NO_POOLS, advertisements = [] } = addresses[0] ?? {}
+    return { pool, otherPools, advertisements, addresses }
+  })
+
+const keyOfPools = ({ pool, otherPools }: ServiceAddress) =>
+  otherPools.length === 0 ? pool : [pool, ...otherPools].map((it) => it?.name).join()
 
 /** Returns each pool once; undefined if an address is in no pool. */
 export function poolsOf(addresses: readonly ServiceAddress[]): readonly Pool[] | undefined {
