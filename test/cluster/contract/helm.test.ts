@@ -270,6 +270,7 @@ test("helm: accepts MetalLB's values that have no effect, and lists them", async
     'x-resources: unknown',
   ]
   assert.deepEqual(notes.match(/(?<=^ {2}- ).*: unknown.*/gm), unknown)
+  assert.match(notes, /failover within a second comes with connection forwarding/)
 })
 
 test('kustomize: manifests/ builds the manifests', async () => {
