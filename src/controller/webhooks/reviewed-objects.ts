@@ -1,7 +1,7 @@
 /** Watches the objects that reviews are compared with, and reports their changes to the webhook thread. */
 import type { SharedInformers } from '../../adapters/kubernetes/shared-informers.ts'
 import { delay } from '../../adapters/process/delay.ts'
-import { toAddressHolder } from '../../core/admission/lost-addresses.ts'
+import { toReviewedService } from '../../core/admission/reviewed-service.ts'
 import { parsePluginPeers } from '../../core/bgp/plugin-peers.ts'
 import { PEER_KINDS } from '../../core/cluster-objects/other-programs.ts'
 import { parseNode, parseServiceCidr } from '../../core/config/kubernetes-objects.ts'
@@ -76,7 +76,7 @@ const SOURCES: Readonly<Record<KnownKind, Source | Source[]>> = {
   },
   serviceCidrs: { resource: SERVICE_CIDRS, select: parseServiceCidr },
   pluginPeers: PEER_KINDS.flatMap((versions) => toPeerSource(versions) ?? []),
-  holders: { resource: SERVICES, select: toAddressHolder },
+  services: { resource: SERVICES, select: toReviewedService },
   namespaces: {
     resource: NAMESPACES,
     select: ({ metadata: { name, labels = {} } }) => ({ name, labels }),
@@ -93,7 +93,7 @@ const OPTIONAL_KINDS: readonly KnownKind[] = ['serviceCidrs', 'pluginPeers']
 const ONLY_FOR_WARNINGS: readonly KnownKind[] = [
   ...OPTIONAL_KINDS,
   'nodeSubnets',
-  'holders',
+  'services',
   'namespaces',
 ]
 

@@ -115,67 +115,20 @@ test('admission: refuses several names in one text, unless the object already ha
   assert.ok(review(named('mixed', { ipAddressPools, interfaces, nodeSelectors })).allowed)
 })
 
-const inUse = {
-  IPAddressPool: [named('p', { addresses: ['10.0.0.0/24', 'fd00::/64'] }, { uid: 'u1' })],
-  namespaces: [{ name: 'a', labels: { team: 'a' } }],
-  holders: [
-    { key: 'a/web', namespace: 'a', labels: { tier: 'web' }, addresses: ['10.0.0.0', 'fd00::1'] },
-    { key: 'b/dns', namespace: 'b', labels: {}, addresses: ['10.0.0.8', '10.0.0.9'] },
-    { key: 'b/elsewhere', namespace: 'b', labels: {}, addresses: ['10.1.0.1'] },
-  ],
-}
-const edit = (spec: object, metadata: object = {}) => ({
-  operation: 'UPDATE' as const,
-  oldObject: inUse.IPAddressPool[0],
-  object: named('p', { addresses: ['10.0.0.0/24', 'fd00::/64'], ...spec }, metadata),
-})
-const BOTH = '2 Services: a/web (10.0.0.0, fd00::1), b/dns (10.0.0.8, 10.0.0.9)'
-const DNS = '1 Service: b/dns (10.0.0.8, 10.0.0.9)'
-
-for (const [what, request, expected] of [
-  ['a deletion', { ...edit({}), operation: 'DELETE', object: null }, BOTH],
-  ['a typo', edit({ addresses: ['10.0.9.0/24'] }), BOTH],
-  ['a smaller range', edit({ addresses: ['10.0.0.0/29', 'fd00::/64'] }), DNS],
-  ['avoidBuggyIPs', edit({ avoidBuggyIPs: true }), '1 Service: a/web (10.0.0.0)'],
-  [
-    'a namespace selector',
-    edit({ serviceAllocation: { namespaceSelectors: [{ matchLabels: { team: 'a' } }] } }),
-    DNS,
-  ],
-  [
-    'a service selector',
-    edit({ serviceAllocation: { serviceSelectors: [{ matchLabels: { tier: 'web' } }] } }),
-    DNS,
-  ],
-  [
-    'a lower count',
-    edit({}, { annotations: { 'bellwether.io/max-address-count': '1' } }),
-    '1 Service: b/dns (10.0.0.9)',
-  ],
-] as const) {
-  test(`admission: names the Services that lose addresses by ${what}`, () => {
-    const { allowed, warnings } = admitWith(request, inUse)
-    assert.deepEqual([allowed, warnings], [true, [`this change takes addresses from ${expected}`]])
-  })
-}
-
-test('admission: names no Service that keeps its address, also in another pool', () => {
-  assert.deepEqual(admitWith(edit({ autoAssign: false }), inUse).warnings, [])
-  const IPAddressPool = [...inUse.IPAddressPool, pool('split', '10.0.0.8/29')]
-  const smaller = edit({ addresses: ['10.0.0.0/29', 'fd00::/64'] })
-  assert.deepEqual(admitWith(smaller, { ...inUse, IPAddressPool }).warnings, [])
-})
-
-test('admission: names no Service to a client that does not know the UID of the pool', () => {
-  const request = { operation: 'DELETE', oldObject: pool('p', '10.0.0.0/24') } as const
-  assert.deepEqual(admitWith(request, inUse).warnings, [])
-})
-
 test('admission: summarizes many conflicts', () => {
   const others = Array.from({ length: 30 }, (_, i) => pool(`o${i}`, `10.0.0.${i}/32`))
   const { warnings } = admitWith({ object: pool('p', '10.0.0.0/24') }, { IPAddressPool: others })
   assert.equal(warnings.length, 11)
   assert.equal(warnings.at(-1), '20 more warnings')
+})
+
+test('admission: all warnings together stay below the size at which the API server cuts each one', () => {
+  const name = (i: number) => `${'x'.repeat(240)}${i}`
+  const IPAddressPool = Array.from({ length: 5 }, (_, i) => pool(name(i), `10.0.${i}.0/24`))
+  const object = named('ad', { ipAddressPools: Array.from({ length: 9 }, (_, i) => `p${i}`) })
+  const { warnings } = admitWith({ kind: 'L2Advertisement', object }, { IPAddressPool })
+  assert.ok(warnings.join('').length < 4096, `${warnings.join('').length} characters`)
+  assert.deepEqual([warnings.length, warnings.at(-1)], [4, '6 more warnings'])
 })
 
 test('admission: an object with thousands of long problems gets a short answer', () => {

@@ -15,9 +15,9 @@ import { findCollision } from '../bgp/plugin-peers.ts'
 import { findUnsupportedFields } from '../bgp/session-settings.ts'
 import { limitMessage } from '../event-message.ts'
 import { findLoopWarnings, findMissingPools } from './advertisement-warnings.ts'
+import { findChangeWarnings } from './change-warnings.ts'
 import type { ClusterObjects, ValidatedKind } from './cluster-objects.ts'
 import { findJoinedNames } from './joined-names.ts'
-import { findLostAddresses } from './lost-addresses.ts'
 import { checkObjectLimit } from './object-limits.ts'
 import { findPoolWarnings } from './pool-warnings.ts'
 import { parsePools, selectRelated } from './related-objects.ts'
@@ -53,15 +53,12 @@ export function admit(
 ): AdmissionResult {
   const { kind, operation, object } = request
   if (operation === 'DELETE') {
-    return toResult(findReferences(request, existing), findLosses(request, existing))
+    return toResult(findReferences(request, existing), findChangeWarnings(request, existing))
   }
   const excess = checkObjectLimit(request, existing[kind])
   if (excess) return toResult([...checkNamespace(request, namespace), excess], [])
   return admitAmong(selectRelated(kind, object, existing), request, existing, namespace)
 }
-
-const findLosses = (request: AdmissionRequest, existing: ClusterObjects): string[] =>
-  request.kind === 'IPAddressPool' ? findLostAddresses(request, existing) : []
 
 /** Reviews a creation or an update. `related`: at least the objects of `existing` that the object can conflict with. */
 export function admitAmong(
@@ -72,7 +69,6 @@ export function admitAmong(
 ): AdmissionResult {
   const { kind, object } = request
   const warnings = [
-    ...findLosses(request, existing),
     ...(kind === 'IPAddressPool' ? findPoolWarnings(object, existing) : []),
     ...findWarnings(kind, object),
     ...(kind === 'BGPPeer' ? findCollisionWarnings(object, existing) : []),
@@ -85,21 +81,33 @@ export function admitAmong(
       : []),
   ]
   const validated = isStrictKind(kind) ? keysOfKind(kind) : []
-  if (isUnchanged(object, request.oldObject, validated)) return toResult([], warnings)
+  // Annotations that are not validated can still move a Service.
+  const findEffects = () =>
+    isUnchanged(object, request.oldObject) ? [] : findChangeWarnings(request, existing)
+  if (isUnchanged(object, request.oldObject, validated))
+    return toResult([], [...findEffects(), ...warnings])
   const { denials, conflicts } = findNewProblems(request, related)
   const joined = findJoinedNames(object, request.oldObject)
-  return toResult(
-    [...checkNamespace(request, namespace), ...joined, ...denials],
-    [...warnings, ...conflicts],
-  )
+  const reasons = [...checkNamespace(request, namespace), ...joined, ...denials]
+  const effects = reasons.length === 0 ? findEffects() : []
+  return toResult(reasons, [...effects, ...warnings, ...conflicts])
 }
 
-/** The API server drops warnings when they have more than 4096 characters together. */
 const MAX_WARNINGS = 10
+/** Above 4096 characters in all, the API server cuts each warning to 256. The rest is for its own, and for the count of others. */
+const MAX_WARNINGS_LENGTH = 3800
 const MAX_REASONS = 50
 
 const limit = (texts: readonly string[], max: number, what: string): readonly string[] =>
   texts.length <= max ? texts : [...texts.slice(0, max), `${texts.length - max} more ${what}`]
+
+export function limitWarnings(warnings: readonly string[]): readonly string[] {
+  let length = 0
+  const fitting = warnings
+    .slice(0, MAX_WARNINGS)
+    .filter((it) => (length += limitMessage(it).length) <= MAX_WARNINGS_LENGTH)
+  return limit(warnings, fitting.length, 'warnings').map(limitMessage)
+}
 
 export const toResult = (
   reasons: readonly string[],
@@ -112,7 +120,7 @@ export const toResult = (
       : `${reasons.length} problems: ${limit(reasons, MAX_REASONS, 'problems')
           .map((text, index) => `(${index + 1}) ${text}`)
           .join('; ')}`,
-  warnings: limit(warnings, MAX_WARNINGS, 'warnings').map(limitMessage),
+  warnings: limitWarnings(warnings),
 })
 
 function checkNamespace({ operation, namespace }: AdmissionRequest, expected: string): string[] {

@@ -43,7 +43,7 @@ export const PARSERS = {
 type Parsed<Kind extends ValidatedKind> = NonNullable<ReturnType<(typeof PARSERS)[Kind]>>
 
 /** Returns the objects of a kind that pass the test, in their order. */
-function pick<Kind extends ValidatedKind>(
+export function pick<Kind extends ValidatedKind>(
   objects: Pick<RelatedObjects, Kind>,
   kind: Kind,
   test: (parsed: Parsed<Kind>) => boolean | undefined,
@@ -157,13 +157,13 @@ export function routerOf(peer: unknown): string | undefined {
 
 type PoolSelection = Pick<Parsed<'L2Advertisement'>, 'ipAddressPools' | 'ipAddressPoolSelectors'>
 
-const selectFrom = (pools: readonly Pool[], spec: PoolSelection) =>
+export const selectFrom = (pools: readonly Pool[], spec: PoolSelection) =>
   selectAdvertisedPools(pools, spec.ipAddressPools ?? [], spec.ipAddressPoolSelectors ?? [])
 
-const poolsOf = (spec: PoolSelection | undefined, all: RelatedObjects): readonly Pool[] =>
+export const poolsOf = (spec: PoolSelection | undefined, all: RelatedObjects): readonly Pool[] =>
   spec ? selectFrom(parsePools(all.IPAddressPool), spec) : []
 
-function advertisesAny(pools: readonly Pool[]): (spec: PoolSelection) => boolean {
+export function advertisesAny(pools: readonly Pool[]): (spec: PoolSelection) => boolean {
   const [pool, second] = pools
   if (!pool) return () => false
   if (second) return (spec) => selectFrom(pools, spec).length > 0

@@ -3,7 +3,7 @@
  * (api/v1alpha2/eip_types.go). Fields without a counterpart in `metallb.io` cause a warning.
  */
 import * as z from 'zod'
-import { isUnchanged } from '../admission/admit.ts'
+import { isUnchanged, limitWarnings } from '../admission/admit.ts'
 import type { AdmissionRequest, AdmissionResult } from '../admission/admit.ts'
 import { checkObjectLimit } from '../admission/object-limits.ts'
 import { answerReview } from '../admission/review.ts'
@@ -72,7 +72,7 @@ export function admitOpenElb(request: OpenElbRequest, existing: OpenElbObjects):
   return {
     allowed: denials.length === 0,
     message: denials.join('; '),
-    warnings: [...warnings, ...findLostAddresses(object, oldObject)],
+    warnings: limitWarnings([...findLostAddresses(object, oldObject), ...warnings]),
   }
 }
 
@@ -123,7 +123,6 @@ function checkEip(
   ]
 }
 
-/** The API server drops warnings when they have more than 4096 characters together. */
 const MAX_LISTED = 10
 
 /** OpenELB refuses a change of the address. Here, the Services outside of the new range get another one. */
