@@ -34,6 +34,24 @@ const CASES: Readonly<Record<string, Partial<Case> & Pick<Case, 'steps'>>> = {
       { do: 'pools', layout: 'one' },
     ],
   },
+  'an address whose pool is deleted in a rollout leaves its terminating pods': {
+    seed: 17,
+    stepMs: 1,
+    steps: [
+      { do: 'eip', exists: true },
+      { do: 'wait', ms: 500 },
+      {
+        do: 'apply',
+        name: 'red/a',
+        pods: ['w3'],
+        options: { local: true, openelb: true, pool: 'eip' },
+      },
+      { do: 'check' },
+      { do: 'rollOut', name: 'red/a', pods: ['w1'] },
+      { do: 'wait', ms: 100 },
+      { do: 'eip', exists: false },
+    ],
+  },
   'a new leader moves the Service that has changed': {
     steps: [
       apply('red/a', { pool: 'extra', sharingKey: 'x' }),

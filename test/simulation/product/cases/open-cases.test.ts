@@ -8,24 +8,6 @@ import type { Case } from '../run.ts'
 import type { Step } from '../world/steps.ts'
 
 const CASES: Record<string, Partial<Case> & Pick<Case, 'steps'>> = {
-  'an address whose pool is deleted in a rollout stays with the terminating pod': {
-    seed: 17,
-    stepMs: 1,
-    steps: [
-      { do: 'eip', exists: true },
-      { do: 'wait', ms: 500 },
-      {
-        do: 'apply',
-        name: 'red/a',
-        pods: ['w3'],
-        options: { local: true, openelb: true, pool: 'eip' },
-      },
-      { do: 'check' },
-      { do: 'rollOut', name: 'red/a', pods: ['w1'] },
-      { do: 'wait', ms: 100 },
-      { do: 'eip', exists: false },
-    ],
-  },
   'a rack with all members that one speaker monitors loses new UDP flows for up to 2 s': {
     seed: 710_000_016,
     nodes: 12,

@@ -7,10 +7,6 @@ import type { ALL_INVARIANTS, Violation } from '../invariants/invariants.ts'
 type Name = keyof typeof ALL_INVARIANTS
 
 export const OPEN_CASES: Record<string, [invariants: Name | Name[], text: RegExp]> = {
-  'an address whose pool is deleted in a rollout stays with the terminating pod': [
-    'an address leaves terminating pods before they end',
-    /without a pool$/,
-  ],
   // That speaker must first rule out that it is isolated. Until it confirms the failure, new flows go to a dead former owner.
   'a rack with all members that one speaker monitors loses new UDP flows for up to 2 s': [
     'new UDP flows succeed soon after new connections',

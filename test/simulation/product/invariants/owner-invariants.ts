@@ -207,8 +207,7 @@ export const OWNER_INVARIANTS = {
         )
           continue
         const late = [...answering, ...routes].filter((it) => !preferred.includes(it))
-        const remark = valuesIn(demands, at, until).some((it) => !it.pool) ? ', without a pool' : ''
-        yield late.length > 0 && `${ip} at ${seconds(until - 1000)}: ${listOf(late)}${remark}`
+        yield late.length > 0 && `${ip} at ${seconds(until - 1000)}: ${listOf(late)}`
       }
     }
   },
