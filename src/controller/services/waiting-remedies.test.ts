@@ -211,3 +211,12 @@ test('waiting: both families in a cluster with one', async () => {
   assert.match(warning, /^recreate Service d\/web with an ipFamilyPolicy/)
   assert.equal(explained, warning)
 })
+
+test('waiting: `explain` does not say that pools that overlap are out of use', async () => {
+  const it = await setUp({})
+  await it.pool('q', { addresses: ['10.0.0.0/30'] })
+  const pools = (await it.cluster.list(IP_ADDRESS_POOLS, {})) as Obj[]
+  const { checks } = explain(healthy({ pools }), 'default/web')
+  const { text = '' } = checks.find(({ name }) => name === 'configuration') ?? {}
+  assert.match(text, /^invalid: Services keep the addresses that pools have in common/)
+})

@@ -1,6 +1,7 @@
 /** Checks whether a Service gets an address at all: its type and class, the configuration, the controller. */
 import { describeAnnotationProblem } from '../../core/config/annotation-problems.ts'
 import { formatProblem } from '../../core/config/config-problem.ts'
+import type { ConfigProblem } from '../../core/config/config-problem.ts'
 import { describeOtherClass, fixLeftBehind } from '../../core/config/load-balancer-class.ts'
 import type { Service } from '../../core/config/model.ts'
 import { limitMessage } from '../../core/event-message.ts'
@@ -170,7 +171,12 @@ const judgeConfiguration = memoize((index: SnapshotIndex): Finding & { isOfBgp?:
   if (first !== undefined) {
     const reporters = formatList(invalid.map((state) => state.name))
     const source = reporters === '' ? '' : ` (reported by ${reporters})`
-    const text = `invalid${source}: the last valid configuration stays in use`
+    const isOverlap = (it: ConfigProblem) => it.transient && it.object.startsWith('IPAddressPool/')
+    const effect =
+      configProblems.length > 0 && configProblems.every(isOverlap)
+        ? 'Services keep the addresses that pools have in common, but no other Service gets one'
+        : 'the last valid configuration stays in use'
+    const text = `invalid${source}: ${effect}`
     const object = configProblems[0]?.object ?? /^([A-Z]\w+\/[^\s:]+)/.exec(first)?.[1] ?? stateRef
     const finding = error(text, { object, remedy: `correct ${first}` }, [...new Set(problems)])
     return { ...finding, isOfBgp: problems.every((line) => BGP_OBJECT.test(line)) }
