@@ -3,8 +3,8 @@
  * whole table. That table is their base: they see the nodes as all other routes in the kernel do.
  *
  * A change of one Service may cost 50 ms (test/bench/README.md). With 5,000 addresses, a whole table
- * costs the speaker 70 to 330 ms, and the connection filter 0.3 s. A partial plan costs each 30 ms
- * or less.
+ * costs the speaker 70 to 330 ms, and the connection filter 0.3 s. A partial plan costs each about
+ * a tenth of that.
  *
  *   state    | next     | when
  *   ---------|----------|--------------------------------------------------------------------------
