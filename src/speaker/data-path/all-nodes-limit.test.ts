@@ -175,7 +175,7 @@ test('speaker/all-nodes-limit: switching on and off leaves at most 50 former add
   }
   assert.deepEqual(sizes, [92, 124, 150, 150])
   await clock.advance(11 * 60_000)
-  assert.equal(state.kernel.length, 100)
+  assert.equal(state.kernel.length, running.ingress.length)
   assert.deepEqual(spread(), new Set(running.ingress))
 })
 

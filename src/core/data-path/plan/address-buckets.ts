@@ -63,6 +63,12 @@ export class AddressBuckets {
     return [...new Set(this.#current)]
   }
 
+  /** The nodes that may have connections, those that have served a bucket last at the front. */
+  get owners(): string[] {
+    const ranked = this.#histories.flatMap(({ owners }) => [...owners.entries()])
+    return [...new Set(ranked.sort(([a], [b]) => a - b).map(([, node]) => node))]
+  }
+
   /** Gives all buckets to the owner at once. */
   startAt(owner: string, now: number): void {
     this.#current = fillBuckets(owner)

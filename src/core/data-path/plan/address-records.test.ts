@@ -139,6 +139,16 @@ test('data-path/address-records: former addresses stay beyond the limit only for
   assert.deepEqual(want(100, 11 * 60_000), ips.slice(100))
 })
 
+test('data-path/address-records: buckets end ten minutes after their request, and their nodes are still asked', () => {
+  const records = new TestRecords('a')
+  serve(records, 'a', ['b', 'c'], 0)
+  tableOf(records, 2000)
+  records.request([], [])
+  for (const now of [5000, 604_000]) assert.equal(records.plan(now).allNodes.length, 1)
+  const { allNodes, routes } = records.plan(605_000)
+  assert.deepEqual([allNodes, routes.map(({ nodes }) => nodes.toSorted())], [[], [['b', 'c']]])
+})
+
 test('data-path/address-records: plans an address again only if its nodes or their next hops change', (t) => {
   const records = new TestRecords('a')
   const { mock } = t.mock.method(OwnerHistory.prototype, 'findAsked')

@@ -2,7 +2,8 @@
  * Chooses the addresses that all nodes serve.
  *
  * The kernel has MAX_ALL_NODES_ADDRESSES slots for such addresses. Only an address with a slot gets buckets (address-buckets.ts).
- * Without a slot, the owner serves alone, and old buckets stay while there is room, since connections can be open on each of their nodes.
+ * Without a slot, the owner serves alone. Old buckets stay for KEPT_MS, since connections can be open on each of their nodes. They must
+ * end, because they also bring the connections of BGP to the owner. Their nodes then count as previous owners, as far as there is room.
  *
  *   slot      | next      | when
  *   ----------|-----------|---------------------------------------------------------------------------------
@@ -48,7 +49,9 @@ export function assignSlots(
     if (is !== 'assigned' && record.buckets) leaving.push(record)
   }
   for (const [i, record] of leaving.sort(byTimeOfSlot).entries()) {
-    const room = MAX_ALL_NODES_ADDRESSES + (now - record.slot.since < KEPT_MS ? MAX_LEAVING : 0)
-    if (assigned.size + leaving.length - i > room) record.buckets = undefined
+    const hasRoom = assigned.size + leaving.length - i <= MAX_ALL_NODES_ADDRESSES + MAX_LEAVING
+    if (hasRoom && now - record.slot.since < KEPT_MS) continue
+    record.history.addEarlier(record.buckets?.owners ?? [])
+    record.buckets = undefined
   }
 }
