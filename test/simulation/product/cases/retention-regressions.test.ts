@@ -3,6 +3,16 @@ import type { Case } from '../run.ts'
 import { testCases } from './test-cases.ts'
 
 const CASES: Readonly<Record<string, Case>> = {
+  'a Service that is created again with a sharing key joins the address of that key': {
+    seed: 461_612_596,
+    nodes: 3,
+    steps: [
+      { do: 'apply', name: 'blue/b', pods: ['w3'], options: { sharingKey: 'z' } },
+      { do: 'apply', name: 'blue/c', pods: ['w3'], options: {} },
+      { do: 'delete', name: 'blue/c' },
+      { do: 'apply', name: 'blue/c', pods: ['w3'], options: { sharingKey: 'z' } },
+    ],
+  },
   'addresses are retained if their Service is deleted while no controller leads': {
     seed: 51,
     nodes: 3,

@@ -33,6 +33,17 @@ export function mayShare({ rule }: UserState, a: UserService, b: UserService): b
   return a.options.local === b.options.local && (!a.options.local || haveSamePods(a, b))
 }
 
+/** Returns whether the Service shares the address that it gets, which comes before a former one. The other write can arrive later. */
+export const joinsByKey = (
+  { states }: History,
+  service: ApiState['services'][number],
+  ip: string,
+  at: number,
+): boolean =>
+  valuesIn(states, at, at + WRITE_MS).some((state) =>
+    holdersOf(state, ip).some((it) => it.id !== service.id && mayShare(state, service, it)),
+  )
+
 /** Returns whether the pools offer the address to the Service. */
 export function isOffered(state: UserState, { name, options }: UserService, ip: string): boolean {
   const pool = poolOf(state, ip)

@@ -1,6 +1,6 @@
 /** A Service that needs an address gets a former one, and other Services get that one last (docs/addresses.md). */
 import { findChanges, findIn } from './allocation-changes.ts'
-import { findBlocked, findUnused, isOffered } from './allocation-rules.ts'
+import { findBlocked, findUnused, isOffered, joinsByKey } from './allocation-rules.ts'
 import { seconds, valuesIn } from './history.ts'
 import type { AssignedService, TimedEvidence, TimedInvariant } from './history.ts'
 import { familyOf } from '../world/objects.ts'
@@ -41,6 +41,7 @@ function* findChoices(evidence: TimedEvidence) {
 export const FORMER_INVARIANTS = {
   *'a Service that needs an address gets a former one'(evidence) {
     for (const { at, is, ip, others, listHeld } of findChoices(evidence)) {
+      if (joinsByKey(evidence.history, is, ip, at)) continue
       const own = listHeld(({ id }) => id === is.id)
       const former = others.find((it) => own.has(it))
       if (own.size > 0) yield !!former && `${is.name} gets ${ip}, not ${former}, at ${seconds(at)}`

@@ -1,6 +1,6 @@
 /** Judges what becomes of the addresses of a deleted Service (docs/addresses.md). */
 import { findChanges, findIn, isSurplus, isWaiting, requestsOthers } from './allocation-changes.ts'
-import { changesType, findRetentions, isOffered, mayShare } from './allocation-rules.ts'
+import { changesType, findRetentions, isOffered, joinsByKey, mayShare } from './allocation-rules.ts'
 import { findPeriods, isIn, overlaps, pairsOf, seconds, valueAt, valuesIn } from './history.ts'
 import type { ApiState, AssignedService, History, Period, TimedInvariant } from './history.ts'
 import { familyOf, namespaceOf } from '../world/objects.ts'
@@ -255,6 +255,7 @@ export const RETENTION_INVARIANTS = {
             findIn(valueAt(history.states, at + WRITE_MS), it)?.options !== it.options,
         ),
       )
+      if (gained.some((ip) => joinsByKey(history, is, ip, at))) continue
       if (isUntouched && !isTaken && !isTakenUnwritten && isPlain && !hasFault && !isBlocked)
         yield (
           !former.ips.includes(
