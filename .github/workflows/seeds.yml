@@ -12,3 +12,5 @@ jobs:
       - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
         with: { persist-credentials: false }
       - run: make seeds MINUTES=90
+      - run: sh tools/node.sh test/simulation/product/edits/search.ts
+        if: ${{ !cancelled() }}

@@ -1,5 +1,6 @@
 /** Reads what the programs do, without their history: times, counters, and former owners. */
 import type { ForwardingTable } from '../../../../src/core/data-path/forwarding-table.ts'
+import { KEPT_MS } from '../../../../src/core/data-path/plan/address-record.ts'
 import type { KubeObject } from '../../../../src/ports/cluster.ts'
 import { keyOf } from '../../../../src/ports/cluster.ts'
 import * as kinds from '../../../../src/ports/resources.ts'
@@ -10,6 +11,12 @@ import type { Programs, WatchedSpeaker } from './programs.ts'
 /** JSON by subject, such as `w1 candidates red/web 10.0.0.32`. */
 export type Behavior = ReadonlyMap<string, string>
 type Entry = readonly [subject: string, value: unknown]
+
+/**
+ * Enough for the controller to release an address, for the turns of a BGPPeer, and for the statuses. A speaker evaluates a
+ * Service again a minute after it got an address, which would hide stale state.
+ */
+export const SETTLE_MS = 12_000
 
 /** For ARP, and for the messages between the threads of a speaker. */
 const ANSWER_MS = 50
@@ -115,3 +122,35 @@ function normalize(key: string, value: unknown): unknown {
 /** Returns the part of `a` in which `b` differs. */
 export const subtract = (a: Behavior, b: Behavior): Record<string, string> =>
   Object.fromEntries([...a].filter(([subject, value]) => value !== b.get(subject)))
+
+/** `name`: of the expected behavior. */
+export const describeDifferences = (actual: Behavior, expected: Behavior, name: string): string[] =>
+  Object.keys({ ...subtract(actual, expected), ...subtract(expected, actual) }).map(
+    (it) => `${it}: ${actual.get(it) ?? 'none'}; ${name}: ${expected.get(it) ?? 'none'}`,
+  )
+
+const isReadLate = ([subject]: readonly [string, string]) =>
+  /^\w+ (buckets|searches) | Warning /.test(subject)
+
+/**
+ * Reads the behavior after SETTLE_MS. Buckets outlast their request by KEPT_MS, for open connections. So if other addresses have
+ * buckets than in `first`, these are read after that time, with the searches and the events.
+ */
+export async function settle(programs: Programs, first?: Behavior): Promise<Behavior> {
+  await programs.clock.advance(SETTLE_MS)
+  const early = await readBehavior(programs)
+  const hasOtherBuckets = Object.keys(subtract(early, first ?? early)).some((it) =>
+    it.includes(' buckets '),
+  )
+  if (!hasOtherBuckets && !lacksOwner(early)) return early
+  await programs.wait(KEPT_MS + SETTLE_MS)
+  const late = await readBehavior(programs)
+  return new Map([...[...early].filter((it) => !isReadLate(it)), ...[...late].filter(isReadLate)])
+}
+
+/** Returns whether an address has buckets, and no node answers for it. */
+const lacksOwner = (behavior: Behavior): boolean =>
+  [...behavior.keys()].some((subject) => {
+    const [, kind, ip] = subject.split(' ')
+    return kind === 'buckets' && !behavior.has(`answers for ${ip}`)
+  })

@@ -99,6 +99,11 @@ const IN_MAIN = { [keys.ADDRESS_POOL]: 'main' }
 const SHARED = { ...IN_MAIN, [keys.ALLOW_SHARED_IP]: 'key' }
 const ports = (port: number) => ({ ports: [{ name: 'http', protocol: 'TCP', port }] })
 
+/** With it, a Service that names no pool finds another address. */
+export const SPARE_POOL = config(kinds.IP_ADDRESS_POOLS, 'spare', {
+  addresses: ['10.0.0.128/28', 'fd00::400/124'],
+})
+
 export const EXAMPLES: readonly Example[] = [
   { resource: kinds.NAMESPACES, object: { metadata: { name: 'red', ...A } } },
   { resource: kinds.NAMESPACES, object: { metadata: { name: 'blue', ...B } } },
@@ -115,7 +120,7 @@ export const EXAMPLES: readonly Example[] = [
         serviceSelectors: without('no-address'),
       },
     },
-    A,
+    { ...A, annotations: { 'bellwether.io/max-address-count': '2' } },
   ),
   config(
     kinds.IP_ADDRESS_POOLS,

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withSimulatedTime } from '../world/time.ts'
-import { readBehavior, subtract } from './behavior.ts'
+import { describeDifferences, settle, subtract } from './behavior.ts'
 import type { Behavior } from './behavior.ts'
 import { EXAMPLES } from './examples.ts'
 import { listFields } from './fields.ts'
@@ -13,12 +13,6 @@ import { Programs } from './programs.ts'
 import { applyEdit, listDeletion, listEdits } from './single-edits.ts'
 import type { Edit, FieldEdits } from './single-edits.ts'
 import { VALUES, isEditable, mustHaveEffect } from './values.ts'
-
-/**
- * Enough for the controller to release an address, for the turns of a BGPPeer, and for the statuses. A speaker evaluates a
- * Service again a minute after it got an address, which would hide stale state.
- */
-const SETTLE_MS = 12_000
 
 /** No BFDProfile or Community: the configuration would be invalid, and running programs keep the last valid one. */
 const DELETED_KINDS = [
@@ -30,20 +24,21 @@ const DELETED_KINDS = [
 const compareWithFreshStarts = ({ edits, undo }: FieldEdits): Promise<boolean> =>
   withSimulatedTime(async (clock) => {
     const programs = new Programs(clock)
-    const settle = () => clock.advance(SETTLE_MS).then(() => readBehavior(programs))
     await programs.create(EXAMPLES)
     programs.startFresh()
-    const first = await settle()
+    const first = await settle(programs)
     let hasEffect = false
     for (const edit of [...edits, undo]) {
       await applyEdit(programs.cluster, edit)
-      const running = await settle()
+      const running = await settle(programs, first)
       const isAsFirst = !differs(first, running, edit)
       hasEffect ||= !isAsFirst
       // The first start was a fresh one with these objects.
       if (edit === undo && isAsFirst) break
       programs.startFresh()
-      assertSame(running, await settle(), edit)
+      const differences = describeDifferences(running, await settle(programs), 'fresh')
+      const text = [`after the edit to ${JSON.stringify(edit.value)}`, ...differences].join('\n')
+      assert.equal(differences.length, 0, text)
     }
     return hasEffect
   })
@@ -53,27 +48,6 @@ const differs = (a: Behavior, b: Behavior, { path }: Edit): boolean =>
   Object.keys({ ...subtract(a, b), ...subtract(b, a) }).some(
     (subject) => path[1] !== 'annotations' || !subject.endsWith(` ${path[2]}`),
   )
-
-function assertSame(running: Behavior, fresh: Behavior, { value }: Edit): void {
-  const [actual, expected] = [subtract(running, fresh), subtract(fresh, running)]
-  for (const subject of Object.keys(actual).filter((it) => hasFormerBuckets(running, it))) {
-    delete actual[subject]
-    delete expected[subject.replace('buckets', 'searches')]
-  }
-  const both = JSON.stringify({ running: actual, fresh: expected }, undefined, 2)
-  assert.deepEqual(actual, expected, `after the edit to ${JSON.stringify(value)}: ${both}`)
-}
-
-/**
- * Known fault: an address that all nodes have served keeps its buckets while there is room, and gets no search for BGP
- * connections (core/data-path/plan/all-nodes-slots.ts). They all name its owner, unless it has none.
- */
-function hasFormerBuckets(running: Behavior, subject: string): boolean {
-  const [, kind, ip] = subject.split(' ')
-  if (kind !== 'buckets') return false
-  const { shares } = JSON.parse(running.get(subject) ?? '') as { readonly shares: object }
-  return Object.keys(shares).length === 1 || !running.has(`answers for ${ip}`)
-}
 
 const fields = listFields().filter(isEditable)
 

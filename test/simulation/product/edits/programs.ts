@@ -26,9 +26,14 @@ import type { Example } from './examples.ts'
 /** The fewest messages with which forwarding works, and a short hold-down. */
 const INSTALLATION = { detection: 'patient', preemptDelayS: 1 } as const
 
+/** Each simulated second in which the programs run takes processor time. */
+const MAX_RUNNING_MS = 90_000
+const RUNNING_MS = 15_000
+
 /** A speaker, with what has left its main thread. */
 export interface WatchedSpeaker {
   readonly node: Node
+  readonly process: Process
   readonly routes: SpeakerRoutes
   readonly candidates: CandidateIndex
   readonly bgp: {
@@ -46,7 +51,7 @@ export class Programs {
   readonly #random = seeded(1)
   readonly #segment: Segment
   readonly #nodes: Node[] = []
-  #processes: Process[] = []
+  #controller: Process | undefined
 
   constructor(clock: SimulatedClock) {
     this.clock = clock
@@ -77,13 +82,39 @@ export class Programs {
 
   /** Kills the programs that run, and empties the kernels. Only the objects of the API server remain. */
   startFresh(): void {
-    for (const process of this.#processes) process.kill()
-    this.#processes = []
+    for (const { process } of this.speakers) process.kill()
     for (const node of this.#nodes) node.dataPath.clear()
+    this.replaceController()
+    this.speakers = this.#nodes.map((node) => this.#startSpeaker(node))
+  }
+
+  replaceController(): void {
+    this.#controller?.kill()
     const { process: clock, api, log } = this.#spawn()
     const options = { leaderElect: false, secretName: '', deployment: '' }
     startController({ cluster: api.cluster, clock, log }, { ...api, options })
-    this.speakers = this.#nodes.map((node) => this.#startSpeaker(node))
+    this.#controller = clock
+  }
+
+  /** Kills the speaker of a node, and starts another after `ms`. A reboot also empties the kernel. */
+  async replaceSpeaker(name: string, ms: number, isReboot: boolean): Promise<void> {
+    const old = this.speakers.find(({ node }) => node.name === name)
+    if (!old) throw new Error(`${name} has no speaker`)
+    old.process.kill()
+    if (isReboot) old.node.dataPath.clear()
+    await this.clock.advance(ms)
+    this.speakers = this.speakers.map((it) => (it === old ? this.#startSpeaker(old.node) : it))
+  }
+
+  /** In a long time, the programs run only at its beginning and its end. The clock jumps between, as if all were frozen. */
+  async wait(ms: number): Promise<void> {
+    const jumpMs = ms - 2 * RUNNING_MS
+    if (ms > MAX_RUNNING_MS) {
+      await this.clock.advance(RUNNING_MS)
+      this.#controller?.pause(jumpMs)
+      for (const { process } of this.speakers) process.pause(jumpMs)
+    }
+    await this.clock.advance(ms > MAX_RUNNING_MS ? jumpMs + RUNNING_MS : ms)
   }
 
   #startSpeaker(node: Node): WatchedSpeaker {
@@ -105,13 +136,12 @@ export class Programs {
       },
     }
     const { routes } = startSpeaker(setup, new AbortController().signal)
-    return { node, routes, candidates, bgp }
+    return { node, process, routes, candidates, bgp }
   }
 
   #spawn() {
     const { cluster, clock } = this
     const process = new Process(clock)
-    this.#processes.push(process)
     const api = connectToApi({
       ...{ cluster, clock, process, random: this.#random, node: { isConnected: true } },
       getQuality: () => HEALTHY_API,

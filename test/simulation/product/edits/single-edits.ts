@@ -82,14 +82,13 @@ type Container = Readonly<Record<string | number, unknown>> | undefined
 const read = (object: NewObject, path: Path): unknown =>
   path.reduce<unknown>((it, key) => (it as Container)?.[key], object)
 
-/** Adds the objects and lists on the path that are missing. A list loses an object that has become empty. */
+/** Adds the objects and lists on the path that are missing. An object that has become empty is removed, except `spec`. */
 function withValue(container: unknown, [key, ...rest]: Path, value: unknown): unknown {
   if (key === undefined) return value
   const inner = withValue((container as Container)?.[key], rest, value)
-  if (typeof key === 'number') {
-    const isEmpty = isDeepStrictEqual(inner, {})
+  const isEmpty = key !== 'spec' && isDeepStrictEqual(inner, {})
+  if (typeof key === 'number')
     return ((container ?? []) as unknown[]).toSpliced(key, 1, ...(isEmpty ? [] : [inner]))
-  }
   const { [key]: _, ...others } = (container ?? {}) as Record<string, unknown>
-  return inner === undefined ? others : { ...others, [key]: inner }
+  return inner === undefined || isEmpty ? others : { ...others, [key]: inner }
 }

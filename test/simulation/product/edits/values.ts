@@ -20,6 +20,7 @@ export const VALUES: Readonly<Record<string, Values>> = {
   'IPAddressPool spec.serviceAllocation.namespaces': { of: 'other', values: [['blue'], ['red']] },
   'IPAddressPool bellwether.io/reserved-addresses': one('10.0.0.32/29'),
   'IPAddressPool bellwether.io/retain-addresses': one('1h'),
+  'IPAddressPool bellwether.io/release-addresses': one('10.0.0.32'),
   'IPAddressPool bellwether.io/warn-at-usage': one('10'),
   'IPAddressPool bellwether.io/announce-classes': { of: 'other', values: [undefined] },
   'IPAddressPool bellwether.io/prefix-from': { of: 'suffix', values: ['eth0'] },
@@ -145,6 +146,7 @@ const WITHOUT_EFFECT: readonly (readonly [RegExp, reason: string])[] = [
     /^Service (status\.conditions|.*\/(ip-allocated-from-pool|previous-addresses))$/,
     'the controller writes it again',
   ],
+  [/\/release-addresses$/, 'it needs a retained address'],
   [/\.targetPort$|\.targetRef\.|\/drained-at$/, 'only reports and --dead-nodes read it'],
   [/^Community spec\.communities\.0\.name$/, 'an alias that is in use must keep its name'],
 ]

@@ -1,0 +1,99 @@
+/** Lists the mistakes that a user can make with one field or one object, and draws what happens until they are taken back. */
+import { ADDRESS_POOL } from '../../../../src/core/config/annotations.ts'
+import {
+  IP_ADDRESS_POOLS,
+  NAMESPACES,
+  NODES as NODE_OBJECTS,
+  SERVICES,
+} from '../../../../src/ports/resources.ts'
+import { Dice } from '../search/dice.ts'
+import { EXAMPLES, NODES } from './examples.ts'
+import type { Example } from './examples.ts'
+import { listFields } from './fields.ts'
+import { listEdits } from './single-edits.ts'
+import type { Edit } from './single-edits.ts'
+import { VALUES, isEditable } from './values.ts'
+
+export interface Mistake {
+  /** `Service spec.type of web: "ClusterIP"`, or `rename IPAddressPool main`. */
+  readonly name: string
+  readonly edits: readonly Edit[]
+  readonly undo: readonly Edit[]
+}
+
+export type Interlude =
+  | { readonly do: 'wait'; readonly ms: number }
+  | { readonly do: 'newLeader' | 'update' }
+  | { readonly do: 'reboot'; readonly node: string }
+
+export interface Course {
+  /** This node is cordoned from before the mistake until it is taken back. */
+  readonly cordoned?: string
+  readonly hasSparePool?: boolean
+  readonly interludes: readonly Interlude[]
+}
+
+export const listMistakes = (): Mistake[] => [...listWrongValues(), ...listWrongObjects()]
+
+const listWrongValues = (): Mistake[] =>
+  listFields()
+    .filter(isEditable)
+    .flatMap((field) => {
+      const values = VALUES[field.name]
+      // Only the Service of the pool `other` can move to another pool.
+      const isPool = field.kind === IP_ADDRESS_POOLS.kind && !values?.of
+      const all = isPool ? [values, { ...values, of: 'other' }] : [values]
+      return all.map((it) => ({ field, ...listEdits(field, EXAMPLES, it) }))
+    })
+    .flatMap(({ field, edits, undo }) =>
+      edits.map((edit) => ({
+        name: `${field.name} of ${edit.example.object.metadata.name}: ${JSON.stringify(edit.value)}`,
+        edits: [edit],
+        undo: [undo],
+      })),
+    )
+
+/** Leaves out namespaces, whose deletion is that of many objects. A node has the name of its speaker. */
+const listWrongObjects = (): Mistake[] =>
+  EXAMPLES.filter(({ resource }) => resource !== NAMESPACES).flatMap((example) => {
+    const { resource, object } = example
+    const name = `${resource.kind} ${object.metadata.name}`
+    const metadata = { ...object.metadata, name: `${object.metadata.name}-renamed` }
+    const renamed = { resource, object: { ...object, metadata, status: undefined } }
+    const deletion = { name: `delete ${name}`, edits: [remove(example)], undo: [create(example)] }
+    const renaming = {
+      name: `rename ${name}`,
+      edits: [create(renamed), remove(example)],
+      undo: [create(example), remove(renamed)],
+    }
+    return resource === NODE_OBJECTS ? [deletion] : [deletion, renaming]
+  })
+
+const remove = (example: Example): Edit => ({ example, path: [], value: undefined })
+
+/** A manifest has no status. A Service that names no pool needs it, because its pool assigns nothing by itself. */
+function create(example: Example): Edit {
+  const { resource, object } = example
+  const namesPool = resource === SERVICES && object.metadata.annotations?.[ADDRESS_POOL]
+  return { example, path: [], value: namesPool ? { ...object, status: undefined } : object }
+}
+
+/** Around the grace of the controller, and the timers of a minute and of ten. */
+const WAITS_S = [1, 4, 6, 20, 70, 200, 700, 3 * 3600]
+const LONGEST_S = 23 * 3600
+
+export function drawCourse(seed: number): Course {
+  const dice = new Dice(seed)
+  const events = dice.some<Interlude>(
+    [{ do: 'newLeader' }, { do: 'update' }, { do: 'reboot', node: dice.pick(NODES) }],
+    0.4,
+  )
+  const wait = (seconds: number): Interlude => ({ do: 'wait', ms: seconds * 1000 })
+  const steps = dice.shuffle(dice.chance(0.3) ? [...events, wait(LONGEST_S)] : events)
+  const short = WAITS_S.filter((it) => steps.length === events.length || it < 3600)
+  return {
+    ...(dice.chance(0.25) && { cordoned: dice.pick(NODES) }),
+    hasSparePool: dice.chance(0.5),
+    interludes: [wait(dice.pick(short)), ...steps.flatMap((it) => [it, wait(dice.pick([1, 6]))])],
+  }
+}
