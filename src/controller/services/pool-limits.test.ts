@@ -32,6 +32,7 @@ test('pool-limits: a Service gets and keeps only as many addresses as the pool a
   assert.equal(await countWith({}), 2, 'nor does a missing one')
   assert.equal(await countWith({ [MAX]: '16' }), 16)
   assert.equal(await countWith({ [MAX]: '1' }), 1)
+  assert.equal(await countWith({}), 16, 'a limit that is taken back costs nothing')
 })
 
 test('pool-limits: without a limit, neither a request nor a forged record gives additional addresses', async () => {

@@ -11,6 +11,7 @@ import { withoutIps } from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
 import { ipsOf } from '../ledger/holds.ts'
 import { fixDisplaced } from '../messages/displaced.ts'
+import { requestedCountOf } from '../pools/pool-limits.ts'
 import type { Hold } from '../ledger/holds.ts'
 
 export interface Outcome {
@@ -24,19 +25,22 @@ export interface Outcome {
   readonly missingPool: string | undefined
 }
 
-/** Leaves out surplus addresses: either the Service requests fewer, or it has the Warning `ForbiddenByPool`. */
+/** Returns the own addresses that the Service has had to leave. */
 const listLeft = ({ known, before, holds, leaving }: Outcome): readonly CheckedAddress[] =>
   leaving.filter(
-    ({ ip, problem }) =>
-      includesIp(before, ip) &&
-      includesIp(known.own, ip) &&
-      !includesIp(ipsOf(holds), ip) &&
-      problem?.cause !== 'surplus',
+    ({ ip }) =>
+      includesIp(before, ip) && includesIp(known.own, ip) && !includesIp(ipsOf(holds), ip),
   )
 
 /** Returns the addresses to which the Service should return. At that of another host, it has never had a client. */
-export const listLost = (outcome: Outcome): readonly Ip[] =>
-  ipsOf(listLeft(outcome).filter(({ problem }) => problem?.cause !== 'host'))
+export function listLost(outcome: Outcome): readonly Ip[] {
+  const hasEnough = ({ family }: Ip) =>
+    outcome.holds.filter(({ ip }) => ip.family === family).length >=
+    requestedCountOf(outcome.service).min
+  const isLost = ({ ip, problem }: CheckedAddress) =>
+    problem?.cause === 'surplus' ? !hasEnough(ip) : problem?.cause !== 'host'
+  return ipsOf(listLeft(outcome).filter(isLost))
+}
 
 export function findLossWarnings(
   allocator: ReadonlyAllocator,
@@ -52,8 +56,9 @@ export function findLossWarnings(
   return loss ? [warnOfLoss(service, loss, isDisplaced ? ipsOf(holds) : undefined)] : []
 }
 
+/** Leaves out surplus addresses: either the Service requests fewer, or it has the Warning `ForbiddenByPool`. */
 function findLoss(outcome: Outcome): Loss | undefined {
-  const lost = listLeft(outcome)
+  const lost = listLeft(outcome).filter(({ problem }) => problem?.cause !== 'surplus')
   if (lost.length === 0) return undefined
   const reason = lost.map(({ problem }) => problem?.reason).join('; ')
   return { ips: ipsOf(lost), reason }

@@ -26,7 +26,7 @@ export interface AddressCount {
 const toCount = (value: number | 'current'): AddressCount =>
   value === 'current' ? { min: 1, max: MAX_ADDRESS_COUNT } : { min: value, max: value }
 
-const requestedCountOf = ({ annotations }: Service): AddressCount =>
+export const requestedCountOf = ({ annotations }: Service): AddressCount =>
   toCount(readAnnotation(annotations, ADDRESS_COUNT) ?? 1)
 
 /** A pool without a limit adds no addresses, because a quota counts only Services. It takes none away. */
