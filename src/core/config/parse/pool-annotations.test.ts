@@ -20,6 +20,7 @@ test('config/pool-annotations: all features are off by default', () => {
       reserved: [],
       shareWithinNamespace: false,
       retainMs: undefined,
+      released: [],
       usageThresholds: [],
       listHolders: false,
     },
