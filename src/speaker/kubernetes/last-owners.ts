@@ -1,4 +1,4 @@
-/** Who has announced each Service last. The election needs that while a Service has no stored home node. */
+/** The last owner of each Service. The election needs it while a Service has no stored home node. */
 import type { Service } from '../../core/config/model.ts'
 import { findNewHome } from '../../core/election/candidates/service-addresses.ts'
 

@@ -52,7 +52,7 @@ export function findLossWarnings(
     const awaiting = ipsOf(holds.filter(({ state }) => state.name === 'awaitingPool'))
     if (awaiting.length > 0) return [warnOfMissingPool(service, awaiting, missingPool)]
   }
-  const loss = findLoss(outcome) ?? findStandIn(allocator, outcome)
+  const loss = findLoss(outcome) ?? findUnrestored(allocator, outcome)
   return loss ? [warnOfLoss(service, loss, isDisplaced ? ipsOf(holds) : undefined)] : []
 }
 
@@ -65,12 +65,12 @@ function findLoss(outcome: Outcome): Loss | undefined {
 }
 
 /** Finds the own addresses of a Service that had none and gets others, as after a restore into other pools. */
-function findStandIn(allocator: ReadonlyAllocator, outcome: Outcome): Loss | undefined {
+function findUnrestored(allocator: ReadonlyAllocator, outcome: Outcome): Loss | undefined {
   const { service, known, before, holds } = outcome
   if (before.length > 0 || known.own.length === 0) return undefined
-  const standIns = withoutIps(ipsOf(holds), known.own)
+  const others = withoutIps(ipsOf(holds), known.own)
   const ips = withoutIps(known.own, ipsOf(holds)).filter((ip) =>
-    standIns.some(({ family }) => family === ip.family),
+    others.some(({ family }) => family === ip.family),
   )
   if (ips.length === 0) return undefined
   const found = new AddressFinder(allocator, service).findExact(ips, 'any', undefined)
