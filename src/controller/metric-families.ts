@@ -3,22 +3,20 @@ import { CONFIG_FAMILIES } from '../adapters/process/config-metrics.ts'
 import type { ConfigCounts } from '../adapters/process/config-metrics.ts'
 import { familiesOf } from '../adapters/process/metric-family.ts'
 import type { MetricFamily, Sample } from '../adapters/process/metric-family.ts'
+import { SERVICE_PROBLEM_FAMILY } from '../adapters/process/problem-metrics.ts'
 import type { PoolUsage } from '../core/ipam/usage.ts'
+import type { ServiceProblem } from '../core/reasons/service-problems.ts'
 
 export interface MetricsInput {
   /** By pool. */
   readonly usage: ReadonlyMap<string, PoolUsage>
-  /** Keys of the displaced Services. */
-  readonly displaced: ReadonlySet<string>
+  readonly serviceProblems: readonly ServiceProblem[]
   readonly config: ConfigCounts
   readonly isLeader: boolean
   readonly queued: { readonly services: number; readonly events: number }
   /** Count by reason since the start. */
   readonly droppedEvents: Readonly<Record<string, number>>
 }
-
-/** A typo in a pool can displace thousands. */
-const MAX_DISPLACED = 1000
 
 const poolMetric = (
   name: string,
@@ -79,14 +77,7 @@ export const CONTROLLER_FAMILIES: readonly MetricFamily<MetricsInput>[] = [
         [{ pool, family: 'ipv6' }, Number(exhausted[6])],
       ]),
   },
-  {
-    name: 'bellwether_service_displaced',
-    type: 'gauge',
-    labels: ['service'],
-    help: `1 for each Service that has lost an address, and would return to it; at most ${MAX_DISPLACED} series`,
-    read: ({ displaced }) =>
-      [...displaced.values().take(MAX_DISPLACED)].map((service) => [{ service }, 1]),
-  },
+  SERVICE_PROBLEM_FAMILY,
   ...CONFIG_FAMILIES,
   ...familiesOf<MetricsInput>('gauge', {
     bellwether_leader: ['', '1 in the leader', ({ isLeader }) => isLeader],

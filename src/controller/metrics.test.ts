@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MAX_PROBLEMS } from '../adapters/process/problem-metrics.ts'
+import type { ServiceProblem } from '../core/reasons/service-problems.ts'
 import { ControllerMetrics } from './metrics.ts'
 
 const SOURCES = {
@@ -19,10 +21,10 @@ async function samples(metrics: ControllerMetrics): Promise<Map<string, number>>
   )
 }
 
-function leader() {
+function leader(problems: readonly ServiceProblem[] = []) {
   const metrics = new ControllerMetrics()
   metrics.setSources(SOURCES)
-  metrics.startTerm({ serviceWriter: { pending: 5 }, displaced: new Set(['shop/web']) })
+  metrics.startTerm({ serviceWriter: { pending: 5 }, problems })
   const usage = {
     services: 2,
     assigned: { 4: 2, 6: 1 },
@@ -51,8 +53,18 @@ test('metrics: exports the pool metrics of MetalLB with their names and label', 
   assert.ok(ipv6 >= 2 ** 80)
 })
 
-test('metrics: names each displaced Service', async () => {
-  assert.equal((await samples(leader())).get('bellwether_service_displaced{service="shop/web"}'), 1)
+test('metrics: names a Service that has lost its address, also beside too many pending ones', async () => {
+  const pending = Array.from({ length: 2 * MAX_PROBLEMS }, (_, i) => `a/${i}`)
+  const metrics = leader([
+    ...pending.map((service) => ({ service, reason: 'pending' }) as const),
+    { service: 'shop/web', reason: 'addressLost', ip: '10.0.0.1', pool: 'a' },
+  ])
+  const series = [...(await samples(metrics)).keys()].filter((it) => it.includes('_problem{'))
+  assert.equal(series.length, MAX_PROBLEMS)
+  assert.equal(
+    series[0],
+    'bellwether_service_problem{service="shop/web",reason="addressLost",ip="10.0.0.1",pool="a",member=""}',
+  )
 })
 
 test('metrics: drops the metrics of a deleted pool', async () => {

@@ -19,7 +19,7 @@ const BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
 /** The Services of the present term. */
 interface TermServices {
   readonly serviceWriter: { readonly pending: number }
-  readonly displaced: ReadonlySet<string>
+  readonly problems: MetricsInput['serviceProblems']
 }
 
 /** Read at each scrape. */
@@ -113,7 +113,7 @@ export class ControllerMetrics extends MetricSet<MetricsInput> {
   async response(): Promise<HttpResponse> {
     const body = await this.render({
       usage: this.#getUsage?.() ?? new Map(),
-      displaced: this.#services?.displaced ?? new Set(),
+      serviceProblems: this.#services?.problems ?? [],
       config: { ...this.#counts, ...(this.#services && this.#config) },
       isLeader: this.#sources?.isLeader() ?? false,
       queued: {

@@ -8,12 +8,14 @@ import {
   speakerState,
 } from '../adapters/kubernetes/configuration-state.ts'
 import { referenceTo } from '../adapters/kubernetes/owned-metadata.ts'
+import { runInSlices } from '../adapters/process/slices.ts'
 import { PODS } from '../ports/resources.ts'
 import { startBgp } from './start/start-bgp.ts'
 import type { Changes } from './start/changes.ts'
 import type { MainContext } from './start/context.ts'
 import { startDataPath } from './start/start-data-path.ts'
 import type { MainThreadDeps } from './deps.ts'
+import { findServiceProblems } from './diagnostics/service-problems.ts'
 import { startDiagnosis } from './start/start-diagnosis.ts'
 import { startServingChecks } from './start/start-serving-checks.ts'
 import { ReportedOwners } from './kubernetes/reported-owners.ts'
@@ -70,5 +72,8 @@ export function startMainThread(deps: MainThreadDeps) {
   startInService(deps, context, reconciler, reports.statusWriter)
   startDeadNodeReports(deps, changes, state)
   startStallEvents(deps, context, dataPath.forwardingClient !== undefined)
-  return { ...context, ...reports, ...serving, ...dataPath, reconciler, bgp }
+  const parts = { ...context, ...reports, ...serving, ...dataPath, reconciler, bgp }
+  const listServiceProblems = async () =>
+    runInSlices(deps.clock, findServiceProblems({ ...parts, node: self }))
+  return { ...parts, listServiceProblems }
 }

@@ -109,6 +109,11 @@ export class AddressMonitor {
     return new Map(own.map((ip) => [ip, this.#checked.get(ip)?.key ?? '']))
   }
 
+  /** Returns whether repeated checks have shown that kube-proxy has no rules for the address. */
+  lacksRules(ip: string): boolean {
+    return this.#monitor.unforwarded.has(ip)
+  }
+
   /** The Services are known. */
   start(): void {
     this.#timer.setDelay(0)

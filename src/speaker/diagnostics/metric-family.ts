@@ -2,6 +2,7 @@
 import type { MetricFamily as Family } from '../../adapters/process/metric-family.ts'
 import type { SessionReport } from '../../core/bgp/session-view.ts'
 import type { ForwardingCounters } from '../../core/data-path/forwarding-state.ts'
+import type { ServiceProblem } from '../../core/reasons/service-problems.ts'
 import type { ConfigHealthView } from '../kubernetes/config-health.ts'
 import type { GossipThreadView, PacketCounters } from '../messages/messages.ts'
 import type { FilterView } from '../node-failure/filter-client.ts'
@@ -20,11 +21,12 @@ export interface MetricsInput {
   >
   /** One for each Service that no node can announce. */
   readonly unannouncedReasons: readonly string[]
+  readonly serviceProblems: readonly ServiceProblem[]
   readonly problemReasons: readonly string[]
   readonly config: ConfigHealthView
-  /** Undefined: it does not run. */
   /** Tickle ACKs and notices that were sent. */
   readonly acks?: Readonly<Record<'client' | 'node', number>>
+  /** Undefined: it does not run. */
   readonly connectionFilter?: FilterView | undefined
   /** Undefined: connection forwarding is off, or has no rules yet. */
   readonly forwarding?: ForwardingCounters | undefined

@@ -58,6 +58,7 @@ export async function exportedBySpeaker(): Promise<ReadonlyMap<string, ExportedM
     bgp: [],
     announced: { layer2: [], bgp: [] },
     unannouncedReasons: [],
+    serviceProblems: [],
     problemReasons: [],
     config: { updates: 0, updateErrors: 0, loaded: true, stale: false },
     responding: { gossip: true, packet: true },
