@@ -32,10 +32,13 @@ export function PathSteps({ path, rows }: Props) {
       </Step>
       <Step {...step('address')} title={addresses.length > 1 ? 'Addresses' : 'Address'}>
         <Items empty="pending">
-          {addresses.map(({ ip, pool }) => (
+          {addresses.map(({ ip, pool, isAnnounced }) => (
             <li key={ip}>
               <b class="address">{ip}</b>
-              <p class="soft">{pool === undefined ? 'in no pool' : `pool ${pool}`}</p>
+              <p class="soft">
+                {pool === undefined ? 'in no pool' : `pool ${pool}`}
+                {!isAnnounced && ', not announced'}
+              </p>
             </li>
           ))}
         </Items>

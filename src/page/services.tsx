@@ -79,7 +79,7 @@ export function Services({ rows, total, query }: Props) {
   )
 }
 
-/** `rows`: of one Service, one for each node that announces some of its addresses. */
+/** `rows`: of one Service, one for each group of addresses that the same nodes announce. */
 const ServiceRows = ({ rows }: { readonly rows: readonly Row[] }) => (
   <tbody>
     {rows.map((row, i) => (

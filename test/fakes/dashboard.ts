@@ -14,6 +14,12 @@ export const service = (name: string, ip?: string, spec: object = {}) => ({
   status: { loadBalancer: ip === undefined ? {} : { ingress: [{ ip }] } },
 })
 
+export const readyEndpoint = (name: string, addressType = 'IPv4') => ({
+  metadata: { namespace: 'd', labels: { 'kubernetes.io/service-name': name } },
+  addressType,
+  endpoints: [{ nodeName: 'n1' }],
+})
+
 /** Without `takeover`, the status is like MetalLB's. */
 export const status = (name: string, node: string, at: string, takeover?: object) => ({
   metadata: { name: `l2-${name}-${node}`, creationTimestamp: at },

@@ -1,7 +1,8 @@
 /** Addresses of LoadBalancers, with the nodes that announce them: the same facts in all reports. */
+import { isAdvertised } from '../../core/bgp/service-routes.ts'
 import type { L2Status } from '../../core/cluster-objects/objects.ts'
 import type { Service } from '../../core/config/model.ts'
-import { formatIp } from '../../core/net/ip.ts'
+import { formatIp, parseIp, sameIp } from '../../core/net/ip.ts'
 import type { Ip } from '../../core/net/ip.ts'
 import { formatTime, parseTime } from '../../core/rfc3339.ts'
 import { formatAge } from '../text/age.ts'
@@ -36,7 +37,7 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
   const node = findOwner(index, text)
   const status = findStatusOn(index, text, node)
   const pool = findPool(index, ip)
-  const bgpNodes = [...new Set(holders.flatMap((service) => index.bgpNodes(service, [ip])))]
+  const bgpNodes = findBgpNodes(index, ip)
   // MetalLB's definition of the status has no time.
   const reported = index.speakerViews.reportOf(text, node)
   const ownedMs = reported?.owner === node ? reported?.ownedMs : undefined
@@ -53,6 +54,37 @@ export function describeAddress(index: SnapshotIndex, ip: Ip): AssignedAddress {
       age: formatAge(takenAt - since),
     }),
   }
+}
+
+/** An entry in the status of a Service, and how it is announced. */
+export interface AddressPlace {
+  readonly ip: string
+  /** Undefined: no node announces it by ARP or NDP. */
+  readonly status: L2Status | undefined
+  readonly bgpNodes: readonly string[]
+}
+
+/** Returns the nodes that `describeAddress` names without views of the speakers, for each address of the Service. */
+export const listPlaces = (index: SnapshotIndex, { ingress }: Service): AddressPlace[] =>
+  ingress.map((text) => {
+    const ip = parseIp(text)
+    const status = ip && index.ownerStatus(formatIp(ip))
+    return { ip: text, status, bgpNodes: ip ? findBgpNodes(index, ip) : [] }
+  })
+
+/** A ServiceBGPStatus does not say which addresses of its Service have a route. */
+function findBgpNodes(index: SnapshotIndex, ip: Ip): string[] {
+  const { bgp, bgpStatuses } = index.snapshot
+  if (bgpStatuses.length === 0) return []
+  const hasRoute = (service: Service) => {
+    const advertised = index
+      .addressesOf(service)
+      .filter((it) => isAdvertised(service, it, bgp.advertisements))
+    const isSelected = advertised.length === 0 || advertised.some((it) => sameIp(it.ip, ip))
+    return isSelected && index.hasEndpoints(service, ip.family)
+  }
+  const routed = index.holders(formatIp(ip)).filter(hasRoute)
+  return [...new Set(routed.flatMap((service) => index.bgpNodes(service, [ip])))]
 }
 
 /** Returns the pool of an assigned address. */

@@ -41,7 +41,10 @@ export async function addService(
     status: { loadBalancer: { ingress: ips.map((ip) => ({ ip })) } },
   })
   for (const addressType of ipFamilies) {
-    const labels = { 'kubernetes.io/service-name': name }
+    const labels = {
+      'kubernetes.io/service-name': name,
+      'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
+    }
     await cluster.create(ENDPOINT_SLICES, {
       metadata: { namespace, name: `${name}-${addressType}`, labels },
       addressType,
