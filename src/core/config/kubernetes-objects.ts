@@ -42,6 +42,7 @@ export const serviceObject = z.object({
       ipFamilyPolicy: oneOf(['SingleStack', 'PreferDualStack', 'RequireDualStack']),
       externalTrafficPolicy: oneOf(['Cluster', 'Local']),
       sessionAffinity: oneOf(['None', 'ClientIP']),
+      publishNotReadyAddresses: z.boolean().default(false).catch(false),
       selector: labels,
       loadBalancerSourceRanges: z.array(z.string()).default([]).catch([]),
       ports: z
@@ -104,6 +105,7 @@ export function parseService(object: unknown): Service | undefined {
     ipFamilyPolicy: spec.ipFamilyPolicy,
     externalTrafficPolicy: spec.externalTrafficPolicy,
     ...(spec.sessionAffinity === 'ClientIP' && { sessionAffinity: spec.sessionAffinity }),
+    ...(spec.publishNotReadyAddresses && { publishNotReadyAddresses: true }),
     selector: spec.selector,
     ports: spec.ports,
     ...(spec.loadBalancerSourceRanges.length > 0 && {

@@ -90,6 +90,7 @@ export interface Service {
   readonly externalTrafficPolicy: 'Cluster' | 'Local'
   /** Absent: None. */
   readonly sessionAffinity?: 'ClientIP'
+  readonly publishNotReadyAddresses?: true
   readonly selector: Labels
   readonly ports: readonly {
     readonly name?: string | undefined

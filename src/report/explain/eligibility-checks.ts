@@ -27,7 +27,7 @@ import type { Snapshot } from '../snapshot/snapshot.ts'
 import { fixNode, includeNode, isDrained } from './node-fixes.ts'
 import { describeHarm } from './node-texts.ts'
 
-function servingNodes({ endpoints }: Snapshot, { key }: Service): string[] {
+export function servingNodes({ endpoints }: Snapshot, { key }: Service): string[] {
   const serving = (endpoints.get(key) ?? []).filter((endpoint) => endpoint.serving)
   return [...new Set(serving.flatMap(({ nodeName }) => nodeName ?? []))].sort()
 }

@@ -28,6 +28,7 @@ import {
 import { checkEvents } from './event-checks.ts'
 import { checkInterfaces } from './interface-checks.ts'
 import { addressesOn, checkNode, findNode } from './node-checks.ts'
+import { checkNotReadyAddresses } from './not-ready-check.ts'
 import {
   checkAddressConflicts,
   checkGossip,
@@ -73,7 +74,12 @@ export interface Explanation {
 export function explain(snapshot: Snapshot, query: string, namespace?: string): Explanation {
   const service = findService(snapshot, query, namespace)
   if (!('status' in service)) {
-    const checks = runChecks(new SnapshotIndex(snapshot), service)
+    // It concerns a failure that has not happened, so it comes last, and other reports leave it out.
+    const risks = { 'node failure': checkNotReadyAddresses(snapshot, service) }
+    const checks = [
+      ...runChecks(new SnapshotIndex(snapshot), service),
+      ...toResults(risks, `Service/${service.key}`),
+    ]
     const explanation = toExplanation(service.key, service.ingress, checks)
     if (explanation.status === 'error' || service.ingress.length === 0) return explanation
     const untested = `not checked: whether packets of a client reach the pods, and return. To test it: kubectl bellwether explain ${service.key} --connect`
