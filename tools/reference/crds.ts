@@ -159,7 +159,8 @@ function describeField(field: Schema): string {
     field.default !== undefined &&
       !description?.includes('Default:') &&
       `Default: ${code(field.default)}.`,
-    constraints !== '' && `Allowed: ${constraints}.`,
+    // A rule or the webhook can allow less than the schema.
+    constraints !== '' && !description?.includes('Allowed:') && `Allowed: ${constraints}.`,
   ]
     .filter(Boolean)
     .join(' ')

@@ -32,7 +32,7 @@ const singleLine = (name: string, description: string) =>
 
 /** Fields that are the same in v1beta1 and v1beta2. */
 const commonFields = {
-  myASN: asn(0, 'AS number of the nodes. Must not be 0.'),
+  myASN: asn(0, 'AS number of the nodes. Allowed: 1 to 4294967295.'),
   sourceAddress: ipAddress('source IP', 'Source IP address of the session.'),
   holdTime: duration(
     'Hold time (RFC 4271): the session ends after this time without a message from the peer. At least 3s, or 0s for no limit. Default: 3 * keepaliveTime, or 90s if that is not set.',
@@ -45,7 +45,10 @@ const commonFields = {
   keepaliveTime: duration(
     'Interval between keepalive messages to the peer (RFC 4271). At most holdTime.',
   ),
-  routerID: ipAddress('router ID', 'BGP router ID of the nodes, in the form of an IPv4 address.'),
+  routerID: ipAddress(
+    'router ID',
+    'BGP router ID of the nodes, in the form of an IPv4 address. Default: the IPv4 address of the node on the interface of the session, or without one, a hash of its name.',
+  ),
   bfdProfile: text(
     'Name of the BFDProfile for the session: BFD notices within a second that the peer does not answer.',
   ),
@@ -95,7 +98,7 @@ export const bgpPeerSpec = z
     ),
     password: singleLine(
       'password',
-      'Password for TCP MD5 authentication. Use passwordSecret instead to keep it in a Secret.',
+      'Password for TCP MD5 authentication. Use passwordSecret instead to keep it in a Secret. Allowed: at most 80 bytes.',
     ),
     passwordSecret: z
       .object({
@@ -172,7 +175,7 @@ const nodeSelectorV1beta1 = z.object({
 export const bgpPeerSpecV1beta1 = z
   .object({
     ...commonFields,
-    peerASN: asn(0, 'AS number of the peer. Must not be 0.'),
+    peerASN: asn(0, 'AS number of the peer. Allowed: 1 to 4294967295.'),
     peerAddress: checkedText(64, ipRule('BGPPeer address')).describe('IP address of the peer.'),
     peerPort: z
       .number()
@@ -188,7 +191,10 @@ export const bgpPeerSpecV1beta1 = z
       .describe(
         'Label selectors for the nodes that connect to the peer. One match is enough. Default: all nodes.',
       ),
-    password: singleLine('password', 'Password for TCP MD5 authentication.'),
+    password: singleLine(
+      'password',
+      'Password for TCP MD5 authentication. Allowed: at most 80 bytes.',
+    ),
   })
   .meta(
     validationRules(
