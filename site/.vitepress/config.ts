@@ -8,6 +8,7 @@ import { renderLikeGitHub, slugify } from './github-markdown.ts'
 import { checkAnchors, rewriteLinks } from './links.ts'
 import { readSidebar } from './navigation.ts'
 import { FILES, ROOT, isMarkdown, isPicture } from './pages.ts'
+import { miniSearch } from './search.ts'
 import { collectSources } from './site-sources.ts'
 import { fitTables } from './tables.ts'
 
@@ -55,10 +56,7 @@ export default defineConfig({
         // Only the manual.
         _render: (text, env, markdown) =>
           env.relativePath.startsWith(FILES) ? '' : markdown.render(text, env),
-        miniSearch: {
-          options: { tokenize },
-          searchOptions: { combineWith: 'AND', fuzzy: 0.1, prefix, boostDocument },
-        },
+        miniSearch,
       },
     },
   },
@@ -86,21 +84,3 @@ export default defineConfig({
     rmSync(srcDir, { recursive: true })
   },
 })
-
-/** Ranks the guides above the reference. Like the functions below, it runs in the browser. */
-function boostDocument(url: string): number {
-  return url.includes('/reference/') ? 0.4 : 1
-}
-
-/** Lets a short word match longer ones only while it is typed: `pin an address` is not about pings. */
-function prefix(term: string, i: number, terms: readonly string[]): boolean {
-  return term.length > 3 || i === terms.length - 1
-}
-
-/**
- * Splits a text into search terms. Chinese has no spaces, so each of its characters is a term.
- * VitePress copies the source of this function to the browser, so it must not use other names.
- */
-function tokenize(text: string): string[] {
-  return text.match(/\p{Script=Han}|[\p{Script=Latin}\d]+/gu) ?? []
-}

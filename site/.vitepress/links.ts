@@ -4,14 +4,18 @@ import { dirname, join } from 'node:path'
 import type { MarkdownEnv, MarkdownRenderer } from 'vitepress'
 import { ROOT, isMarkdown, toSitePath } from './pages.ts'
 
-/** Returns the target of a link in the repository. Undefined: it is on the same page, or on another site. */
+/**
+ * Returns the target of a link in the repository. Undefined: it is on the same page, or on another site. The README stands for
+ * the repository as a whole.
+ */
 export function resolveLink(
   from: string,
   link: string,
-): { readonly path: string; readonly anchor: string } | undefined {
+): { readonly path: string; readonly anchor: string; readonly isRepository?: true } | undefined {
   if (/^([a-z]+:|#)/.test(link)) return undefined
   const [file = '', anchor = ''] = link.split(/(?=#)/)
   const path = join(file.startsWith('/') ? '.' : dirname(from), file).replace(/\/$/, '')
+  if (path === '.') return { path: 'README.md', anchor, isRepository: true }
   return path.startsWith('..') ? undefined : { path, anchor }
 }
 
@@ -33,7 +37,11 @@ export function rewriteLinks(
       const link = token.attrGet(attribute)
       const target = link === null ? undefined : resolveLink(page, link)
       if (!target) continue
-      const { path, anchor } = target
+      const { path, anchor, isRepository } = target
+      if (isRepository && sourceUrl) {
+        token.attrSet(attribute, sourceUrl.replace('/blob/', '/tree/'))
+        continue
+      }
       if (!existsSync(join(ROOT, path))) throw new Error(`broken link in ${page}: ${link}`)
       const onSite = `/${toSitePath(path)}${isMarkdown(path) ? anchor : ''}`
       const isElsewhere = sourceUrl && !sources.has(toSitePath(path))

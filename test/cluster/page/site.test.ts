@@ -10,7 +10,7 @@ import { extname, join } from 'node:path'
 import { after, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
-import { must } from '../../../tools/host/processes.ts'
+import { run } from '../../../tools/host/processes.ts'
 import { withWindow } from './with-page.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
@@ -26,17 +26,17 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'bellwether-site-'))
-process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
-await must([
-  'make',
-  '-C',
-  ROOT,
-  'site',
-  `SITE_PATH=${SITE_PATH}`,
-  'SOURCE_URL=',
-  `SITE_OUT=${folder}`,
-])
+/** Returns the folder of the site, and all that the build has printed. */
+async function build(sourceUrl: string): Promise<{ folder: string; output: string }> {
+  const folder = mkdtempSync(join(tmpdir(), 'bellwether-site-'))
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
+  const variables = [`SITE_PATH=${SITE_PATH}`, `SOURCE_URL=${sourceUrl}`, `SITE_OUT=${folder}`]
+  const { code, stdout, stderr } = await run(['make', '-C', ROOT, 'site', ...variables])
+  assert.equal(code, 0, stdout + stderr)
+  return { folder, output: stdout + stderr }
+}
+
+const { folder, output } = await build('')
 
 const server = createServer(({ url = '' }, response) => {
   const path = new URL(url, 'http://localhost').pathname.replace(/\/$/, '/index.html')
@@ -89,6 +89,8 @@ const CRAWL = `(async () => {
 
 const crawl = (page: Page) => page.evaluate<{ urls: string[]; faults: string[] }>(CRAWL)
 
+test('site: the build prints no warning', () => assert.doesNotMatch(output, /warn|\(!\)/i))
+
 test('site: every link leads to a rendered page or a picture', async () => {
   await withWindow(site, {}, async (page) => {
     const { urls, faults } = await crawl(page)
@@ -126,16 +128,71 @@ test('site: on a phone, only required fields are bold', async () => {
   })
 })
 
-test('site: the search finds a static IP by the words that people use', async () => {
-  await withWindow(site, {}, async (page) => {
-    for (const query of ['static ip', 'pin an address', 'fixed ip', 'specific address']) {
-      await page.reload()
-      await page.getByRole('button', { name: 'Search' }).click()
-      await page.locator('#localsearch-input').fill(query)
-      const first = page.locator('.VPLocalSearchBox a.result').first()
-      assert.match((await first.getAttribute('href')) ?? '', /#request-a-static-ip$/, query)
-      // The site stores the query for the next page.
-      await page.evaluate('sessionStorage.clear()')
+/** Returns the links of the results, the best one first. */
+async function search(page: Page, query: string): Promise<string[]> {
+  // The site stores the query for the next page.
+  await page.evaluate('sessionStorage.clear()')
+  await page.reload()
+  await page.getByRole('button', { name: 'Search' }).click()
+  await page.locator('#localsearch-input').fill(query)
+  await page.locator('.VPLocalSearchBox :is(a.result, .no-results)').first().waitFor()
+  return page.evaluate<string[]>(`
+    [...document.querySelectorAll('.VPLocalSearchBox a.result')].map((it) => it.getAttribute('href'))`)
+}
+
+for (const [section, queries] of Object.entries({
+  'addresses.html#request-a-static-ip': [
+    'static ip',
+    'pin an address',
+    'fixed ip',
+    'specific address',
+    'how to pin an address',
+    'How do I get a static IP?',
+  ],
+  'install.html#helm': ['how to install with helm'],
+  'addresses.html#which-address': ['buggy', 'avoidBuggyIPs', 'avoidbuggyips'],
+})) {
+  test(`site: the search finds ${section} by the words that people use`, async () => {
+    await withWindow(site, {}, async (page) => {
+      for (const query of queries) {
+        const results = await search(page, query)
+        assert.equal(results[0], SITE_PATH + section, `${query}: ${results.join(' ')}`)
+      }
+    })
+  })
+}
+
+test('site: the first screen of Install links to its methods', async () => {
+  await withWindow(site, PHONE, async (page) => {
+    await page.goto(`${site}install.html`)
+    for (const method of ['manifest', 'helm', 'kustomize', 'flux-or-argo-cd']) {
+      const box = await page.locator(`.vp-doc a[href="#${method}"]`).first().boundingBox()
+      assert.ok(box && box.y + box.height < PHONE.height, `${method}: ${JSON.stringify(box)}`)
     }
   })
+})
+
+test('site: on a phone, the diagram of Concepts has letters of at least 11 pixels', async () => {
+  await withWindow(site, PHONE, async (page) => {
+    await page.goto(`${site}concepts.html`)
+    const smallest = await page.evaluate<number>(`(async () => {
+      const image = document.querySelector('.vp-doc img')
+      await image.decode()
+      const svg = await (await fetch(image.src)).text()
+      const sizes = [...svg.matchAll(/font-size="(\\d+)"/g)].map(([, size]) => Number(size))
+      return (Math.min(...sizes) * image.width) / Number(/viewBox="0 0 (\\d+)/.exec(svg)[1])
+    })()`)
+    assert.ok(smallest >= 11, `${smallest} pixels`)
+  })
+})
+
+test('site: with SOURCE_URL, the home page and Install link to the repository', async () => {
+  const published = await build('https://example.com/team/bellwether/blob/main')
+  for (const page of ['index.html', 'install.html']) {
+    assert.match(
+      await readFile(join(published.folder, page), 'utf8'),
+      /<a href="https:\/\/example\.com\/team\/bellwether\/tree\/main"[^>]*>the repository</,
+      page,
+    )
+  }
 })
