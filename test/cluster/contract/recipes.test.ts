@@ -105,7 +105,7 @@ test('recipes: beside DHCP, a Service gets the first address after its range', a
   assert.deepEqual(await advertisementsOf('web'), [[]])
 })
 
-test('recipes: with a new range, an old Service moves only when it is annotated', async () => {
+test("recipes: with a new range, a Service keeps its address beside its twin, and then takes the twin's", async () => {
   await followTutorial()
   await follow('new-range')
   await passes('the status of the new pool', async () =>
@@ -118,13 +118,33 @@ test('recipes: with a new range, an old Service moves only when it is annotated'
   )
   await createService('later')
   await gets('later', '172.18.0.50')
+  await follow('twin')
+  await gets('nginx-twin', '172.18.0.60')
   await gets('nginx', '172.18.0.10')
-  await runBlock('address-pool=new')
-  await gets('nginx', '172.18.0.51')
+  // The recipe must also work for a Service that names its old pool.
+  await run('kubectl annotate service nginx metallb.io/address-pool=ip-pool')
+  await runBlock('delete service nginx-twin')
+  await gets('nginx', '172.18.0.60')
   await shows('kubectl -n metallb-system get ipaddresspool ip-pool')
   await runBlock('delete ipaddresspool')
   assert.deepEqual(await advertisementsOf('nginx'), [[]])
 })
+
+for (const retains of [false, true]) {
+  test(`recipes: another team gets an address, of a pool ${retains ? 'with' : 'without'} retention`, async () => {
+    await followTutorial()
+    const pool = `-n ${NAMESPACE} ipaddresspool ip-pool`
+    if (retains) await run(`kubectl annotate ${pool} bellwether.io/retain-addresses=1h`)
+    await api.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team-b' } })
+    await createService('web', 'team-b')
+    await gets('web', '172.18.0.11', 'team-b')
+    await runBlock('-n team-b annotate')
+    await runBlock('release-addresses=')
+    await gets('web', '172.18.0.10', 'team-b')
+    await runBlock('release-addresses-')
+    assert.doesNotMatch(await run(`kubectl get ${pool} -o=yaml`), /release-addresses/)
+  })
+}
 
 test('recipes: the Services for TCP and UDP get one address', async () => {
   await followTutorial()

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { ready } from '../../support/lab/product/bellwether.ts'
 import { CHART, helmBinary } from '../../../tools/host/helm.ts'
 import { must } from '../../../tools/host/processes.ts'
+import { commandsBelow } from '../../support/lab/product/documented.ts'
 import { externalIp, serviceObject } from '../../support/lab/product/services.ts'
 import { passes, until } from '../../support/lab/timing/until.ts'
 import { arpResponders, owner, probe } from '../../support/lab/clients/vip.ts'
@@ -162,9 +163,11 @@ test('e2e/helm: a new installation keeps the addresses; a complete removal leave
   await ready(lab)
   for (const ip of before) await owner(lab, ip)
   assert.deepEqual(await addresses(), before)
-  await helm('uninstall', 'bellwether', '--wait')
-  await lab.kubectl('delete', '-f', CRDS)
-  await lab.kubectl('delete', 'namespace', NAMESPACE)
+  await lab.kubectl('apply', '-f', 'manifests/prometheus/rbac.yaml')
+  for (const command of commandsBelow('docs/install.md', 'Remove everything').split('\n')) {
+    const [program, ...args] = command.split(' ')
+    await (program === 'helm' ? helm(...args) : lab.kubectl(...args))
+  }
   const names = await lab.kubectl(
     'get',
     'crd,ns,clusterrole,clusterrolebinding,validatingwebhookconfiguration',
@@ -172,4 +175,6 @@ test('e2e/helm: a new installation keeps the addresses; a complete removal leave
     'name',
   )
   assert.doesNotMatch(names, /metallb|bellwether/)
+  const annotations = '-o=jsonpath={.items[*].metadata.annotations}'
+  assert.doesNotMatch(await lab.kubectl('get', 'services', annotations), /metallb|bellwether/)
 })
