@@ -61,7 +61,7 @@ export function countUsage(
 /** Returns the addresses that only deleted Services hold, by pool and family. */
 function findOnlyRetained(ledger: Ledger): ReadonlyMap<string, ReadonlySet<AddressKey>> {
   const result = new Map<string, Set<AddressKey>>()
-  for (const { ips } of ledger.deleted.values()) {
+  for (const { ips } of ledger.retained.values()) {
     for (const ip of ips.filter((it) => !ledger.hasExisting(it))) {
       const pool = ledger.pools.poolOf([ip])
       // No pool counts an address that several contain, or none any more.

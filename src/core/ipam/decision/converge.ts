@@ -122,7 +122,7 @@ export function decide(allocator: ReadonlyAllocator, service: Service, now: numb
   })
   const { holds, ips, pool, move, partners } = draft
   const sharing = fullSharingOf(service)
-  const before = (current ?? allocator.ledger.deleted.get(service.key))?.ips ?? []
+  const before = (current ?? allocator.ledger.retained.get(service.key))?.ips ?? []
   const outcome = { service, known, before: current?.ips ?? [], holds, leaving, missingPool }
   // A changed request stays open until the Service has what it asks for. What it leaves until then is no loss.
   const hasAsked = hasOtherRequest(known, request)
@@ -224,7 +224,7 @@ function findRetained(
 ): readonly Ip[] {
   const finder = new AddressFinder(allocator, service)
   // Check each address alone: they can be in several pools, which `combinesPools` forbids until a new leader knows the speakers.
-  return (allocator.ledger.deleted.get(service.key)?.ips ?? []).filter(
+  return (allocator.ledger.retained.get(service.key)?.ips ?? []).filter(
     (ip) =>
       familiesOf(service).includes(ip.family) && finder.findExact([ip], 'any', request?.pool).ok,
   )

@@ -27,7 +27,7 @@ export function giveBack(
   const missing = withoutIps(own, held)
   if (missing.length === 0 || service.type !== 'LoadBalancer') return undefined
   // It gets these as retained addresses.
-  if (containsAll(allocator.ledger.deleted.get(service.key)?.ips ?? [], own)) return undefined
+  if (containsAll(allocator.ledger.retained.get(service.key)?.ips ?? [], own)) return undefined
   const parsed = allocator.parseRequest(service)
   // With an invalid request, a Service keeps what it has.
   const { ips: requested, pool } = parsed.ok ? parsed.request : { ips: [], pool: undefined }

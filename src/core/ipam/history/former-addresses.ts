@@ -12,7 +12,7 @@
  * All others that it has had are `former` addresses. They entitle it to nothing: it gets its pool as a new Service would, and only
  * prefers them there. Other Services get own and former addresses last, but a request or a full pool gets them at once.
  *
- * decision/give-back.ts returns own addresses, address-memory.ts has all records, and stored/stored-addresses.ts brings them to
+ * decision/give-back.ts returns own addresses, address-memory.ts has the records, and stored/stored-addresses.ts brings them to
  * the next leader and into backups.
  */
 import { includesIp } from '../../net/ip.ts'

@@ -3,7 +3,8 @@
  * (bellwether.io/retain-addresses): a Service that is created again with the same name gets them back.
  *
  * Limits keep a namespace from taking the addresses of others: it retains addresses for at most as many Services
- * as it has had at the same time. So a quota for Services also limits what it retains.
+ * as it has had at the same time. So a quota for Services also limits what it retains. When the status of a pool
+ * has no more room, the namespace that retains the most releases the allocation that would expire next.
  */
 import { compareText } from '../../compare.ts'
 import { MAX_RETENTION_MS } from '../../config/annotation-values.ts'
@@ -13,12 +14,8 @@ import type { Hold } from '../ledger/holds.ts'
 import type { Allocation, Ledger } from '../ledger/ledger.ts'
 import { describeConflict } from '../ledger/sharing-conflicts.ts'
 import { NOT_SHARED, namespaceOf } from '../ledger/sharing.ts'
+import { MAX_STORED } from './deleted-services.ts'
 
-/**
- * Maximum number of deleted Services for which one pool retains addresses. Above it, the namespace
- * that retains the most releases the allocation that would expire next.
- */
-export const MAX_RETAINED = 256
 /**
  * Maximum length of the sharing rules as JSON, because the status of the pool stores them. Longer
  * rules are replaced by `NOT_SHARED`.
@@ -115,19 +112,19 @@ export class RetainedAddresses {
    * Releases the retained addresses that cannot be shared with these holds of an existing Service.
    */
   releaseLost(holds: readonly Hold[]): void {
-    const { pools, deleted } = this.#ledger
-    if (deleted.size === 0) return
+    const { pools, retained } = this.#ledger
+    if (retained.size === 0) return
     // Only valid holds count. In any other state, the Service may still give the address up.
     const ips = ipsOf(holds.filter(({ state }) => state.name === 'valid'))
     const beside = ips.flatMap((ip) =>
-      [...pools.addresses.holders(ip)].filter((it) => deleted.has(it)),
+      [...pools.addresses.holders(ip)].filter((it) => retained.has(it)),
     )
-    const allocations = [...new Set(beside)].flatMap((it) => deleted.get(it) ?? [])
+    const allocations = [...new Set(beside)].flatMap((it) => retained.get(it) ?? [])
     for (const it of allocations.sort(byExpiry)) this.#retain(it)
   }
 
   get(service: string): Allocation | undefined {
-    return this.#ledger.deleted.get(service)
+    return this.#ledger.retained.get(service)
   }
 
   /** Returns the retained allocations of the pool, the next to expire first. */
@@ -149,7 +146,7 @@ export class RetainedAddresses {
     for (const { service } of this.#sort(({ retainedUntil = 0 }) => retainedUntil <= now)) {
       this.#ledger.release(service)
     }
-    for (const allocation of this.#ledger.deleted.values()) {
+    for (const allocation of this.#ledger.retained.values()) {
       const { pools, retainedUntil = 0 } = allocation
       const latest = now + (this.#retentionOf(pools, retainedUntil) ?? Infinity)
       if (retainedUntil > latest) this.#ledger.put({ ...allocation, retainedUntil: latest })
@@ -158,14 +155,14 @@ export class RetainedAddresses {
 
   /** Time of the next expiry, in ms since 1970. */
   get nextDeadline(): number {
-    return this.#ledger.deleted
+    return this.#ledger.retained
       .values()
       .reduce((min, it) => Math.min(min, it.retainedUntil ?? min), Infinity)
   }
 
   /** Returns some of the retained allocations, the next to expire first. */
   #sort(condition: (allocation: Allocation) => boolean): readonly Allocation[] {
-    return [...this.#ledger.deleted.values()].filter(condition).sort(byExpiry)
+    return [...this.#ledger.retained.values()].filter(condition).sort(byExpiry)
   }
 
   /**
@@ -209,7 +206,7 @@ export class RetainedAddresses {
    * Call it before a Service is removed, so that this Service still counts.
    */
   #updateLimits(namespace: string, waiting: Iterable<string>): void {
-    const retaining = new Set([...this.#ledger.deleted.keys()].map(namespaceOf))
+    const retaining = new Set([...this.#ledger.retained.keys()].map(namespaceOf))
     for (const it of this.#limits.keys()) if (!retaining.has(it)) this.#limits.delete(it)
     const others = [...waiting].filter(
       (it) => namespaceOf(it) === namespace && !this.#ledger.allocation(it),
@@ -228,7 +225,7 @@ export class RetainedAddresses {
     const own = this.#sort((it) => it.service !== service && it.service.startsWith(`${namespace}/`))
     if (own.length >= (this.#limits.get(namespace) ?? 0)) return this.#release(own)
     const inPool = this.#sort((it) => it.service !== service && it.pool === pool)
-    if (inPool.length < MAX_RETAINED) return
+    if (inPool.length < MAX_STORED) return
     const byNamespace = [...Map.groupBy(inPool, (it) => namespaceOf(it.service)).values()]
     this.#release(byNamespace.sort((a, b) => b.length - a.length)[0] ?? [])
   }

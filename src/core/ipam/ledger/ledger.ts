@@ -65,7 +65,7 @@ export class Ledger {
   /** The ledger keeps the usage of the pools up to date. */
   readonly pools: PoolTable
   readonly #allocations = new Map<string, Allocation>()
-  readonly #deleted = new Map<string, Allocation>()
+  readonly #retained = new Map<string, Allocation>()
   readonly #terminating = new Map<string, Allocation>()
   /** Services that wait for other addresses. */
   readonly moving = new MovingServices()
@@ -87,7 +87,7 @@ export class Ledger {
 
   /** Returns the allocation of an existing Service. */
   allocation(service: string): Allocation | undefined {
-    return this.#deleted.has(service) ? undefined : this.#allocations.get(service)
+    return this.#retained.has(service) ? undefined : this.#allocations.get(service)
   }
 
   /** Allocations of existing Services. */
@@ -97,9 +97,9 @@ export class Ledger {
     )
   }
 
-  /** Allocations of deleted Services. */
-  get deleted(): ReadonlyMap<string, Allocation> {
-    return this.#deleted
+  /** Allocations of deleted Services (history/deleted-services.ts). */
+  get retained(): ReadonlyMap<string, Allocation> {
+    return this.#retained
   }
 
   /** Allocations of Services that are being deleted. */
@@ -121,8 +121,8 @@ export class Ledger {
       if (isMoved) this.#indexAddresses(before, -1)
     }
     this.#allocations.set(service, allocation)
-    if (allocation.retainedUntil === undefined) this.#deleted.delete(service)
-    else this.#deleted.set(service, allocation)
+    if (allocation.retainedUntil === undefined) this.#retained.delete(service)
+    else this.#retained.set(service, allocation)
     if (allocation.pendingFinalizers) this.#terminating.set(service, allocation)
     else this.#terminating.delete(service)
     this.moving.replace(before, allocation)
@@ -138,7 +138,7 @@ export class Ledger {
     if (!allocation) return false
     this.pools.markFreed(allocation.ips)
     this.#allocations.delete(service)
-    this.#deleted.delete(service)
+    this.#retained.delete(service)
     this.#terminating.delete(service)
     this.moving.replace(allocation, undefined)
     this.#indexGrants(allocation, 'remove')
@@ -237,7 +237,7 @@ export class Ledger {
   hasExisting(ip: Ip, count = 1): boolean {
     if (this.pools.addresses.countHolders(ip) < count) return false
     for (const service of this.pools.addresses.holders(ip)) {
-      if (!this.#deleted.has(service) && --count === 0) return true
+      if (!this.#retained.has(service) && --count === 0) return true
     }
     return false
   }

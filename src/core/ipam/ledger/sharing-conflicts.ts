@@ -162,4 +162,4 @@ const isRetainedFor = (
   ledger: ReadonlyLedger,
   ip: Ip,
   { service, retainedUntil }: Claimant,
-): boolean => retainedUntil !== undefined || includesIp(ledger.deleted.get(service)?.ips ?? [], ip)
+): boolean => retainedUntil !== undefined || includesIp(ledger.retained.get(service)?.ips ?? [], ip)

@@ -72,10 +72,10 @@ export function recordOf(
   service: Service,
   now: number,
 ): AddressRecord {
-  const known = allocator.memory.get(service.key)
-  if (known) return known
-  const stored = toRecord(allocator, service, parseStored(service), now)
-  return (stored.own.length === 0 && allocator.memory.getDeleted(service.key)) || stored
+  const record =
+    allocator.memory.get(service.key) ?? toRecord(allocator, service, parseStored(service), now)
+  const former = record.own.length === 0 ? allocator.deleted.get(service.key) : undefined
+  return former ? { ...record, former } : record
 }
 
 /** Returns the record for a new leader, which also reads stored format 4. That has no name, so a new Service cannot use it. */

@@ -27,18 +27,23 @@ export function parsePoolStatus(status: unknown): StoredPoolStatus {
   return parsed.success ? parsed.data : {}
 }
 
-/** Restores the former and retained addresses of deleted Services. Existing ones must have theirs already. `now`: ms since 1970. */
+/** Restores the record of deleted Services. Existing ones must have their addresses already. `now`: ms since 1970. */
 export function restoreDeleted(
   allocator: Allocator,
   pools: readonly StoredPool[],
   now: number,
 ): void {
-  const entries = pools.flatMap(({ status }) => status.deleted ?? [])
-  for (const [service, all] of Map.groupBy(entries, (it) => it.service)) {
-    const ips = parseIps([...new Set(all.flatMap((it) => it.addresses))])
-    allocator.memory.restoreDeleted(service, ips.slice(0, MAX_FORMER))
-  }
   restoreRetained(allocator.retained, pools, now)
+  const stored = pools.flatMap(({ status }) => status.deleted ?? [])
+  // Stored formats 1 to 5 list only the retained ones, and no format those that were deleted while no controller was running.
+  const retained = [...allocator.ledger.retained.values()].map(({ service, ips }) => ({
+    service,
+    addresses: ips.map(formatIp),
+  }))
+  for (const [service, all] of Map.groupBy([...stored, ...retained], (it) => it.service)) {
+    const ips = parseIps([...new Set(all.flatMap((it) => it.addresses))])
+    allocator.deleted.add(service, ips.slice(0, MAX_FORMER))
+  }
 }
 
 /** Also retains the addresses of Services that were deleted while no controller was running. */
