@@ -27,6 +27,7 @@
  * | the IPv6 prefix of its pool changes                       | that with the same last 64 bits                    |
  * | no pool contains A                                        | A for 5 s, then another or none                    |
  * | … and its pool has not existed since the start            | A until that pool exists                           |
+ * | … but the same change has added a former address          | that one, at once                                  |
  * | it has lost A, and could have it again                    | A, unless it has had another one for a day         |
  * | it is restored without its status                         | A if it is free, unless it requests others         |
  * | it is created again                                       | A if it is free, and of the pool that it gets      |
@@ -118,6 +119,7 @@ export function decide(allocator: ReadonlyAllocator, service: Service, now: numb
     service,
     allocation: current,
     missingPool,
+    former: known.former,
     now,
   })
   const { holds, ips, pool, move, partners } = draft

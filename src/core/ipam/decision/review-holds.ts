@@ -8,6 +8,7 @@ import type { CheckedAddress } from './address-checks.ts'
 import { familiesOf } from '../address-request.ts'
 import type { AddressRequest } from '../address-request.ts'
 import type { ReadonlyAllocator } from '../allocator.ts'
+import { AddressFinder } from './find-addresses.ts'
 import { findGraceEnd, ipsOf, nextState } from '../ledger/holds.ts'
 import type { Hold } from '../ledger/holds.ts'
 import type { Allocation } from '../ledger/ledger.ts'
@@ -31,6 +32,8 @@ export interface ReviewInput {
   readonly request: AddressRequest | undefined
   /** A pool of its addresses that has not existed since the controller started. */
   readonly missingPool: string | undefined
+  /** As in `AddressRecord`. */
+  readonly former: readonly Ip[]
   /** In ms since 1970. */
   readonly now: number
 }
@@ -53,7 +56,8 @@ export function reviewHolds(allocator: ReadonlyAllocator, input: ReviewInput): R
     const isTaken = !hold && !isFullGrant(it.grant, fullSharingOf(service)) && hasHadPools
     const awaitsPool = !hasHadPools || (missingPool !== undefined && it.problem?.cause === 'noPool')
     const time = { now, awaitsPool }
-    return { ...it, state: isTaken ? undefined : nextState(hold?.state, it.problem, time) }
+    const isFree = isTaken || (!awaitsPool && isCorrected(allocator, input, it))
+    return { ...it, state: isFree ? undefined : nextState(hold?.state, it.problem, time) }
   })
   const holds = all.flatMap(({ ip, state, grant }) => (state ? { ip, state, grant } : []))
   const isPostponed = holds.length === all.length && findGraceEnd(holds) !== undefined
@@ -68,6 +72,25 @@ export function reviewHolds(allocator: ReadonlyAllocator, input: ReviewInput): R
   const lost = formatIps(ipsOf(leaving))
   losses.push(`current IP ${lost} for "${key}" not allowed by config${next}: ${reasons}`)
   return { holds, isPostponed, leaving, losses }
+}
+
+/**
+ * Returns whether the pools have gained a former address of the Service instead of this one. A grace would leave that address to
+ * a Service that waits.
+ */
+function isCorrected(
+  allocator: ReadonlyAllocator,
+  { service, request, former }: ReviewInput,
+  { ip, problem }: CheckedAddress,
+): boolean {
+  if (problem?.cause !== 'noPool' || request?.ips.length !== 0) return false
+  return former.some(
+    (it) =>
+      it.family === ip.family &&
+      allocator.pools.isNew(it) &&
+      allocator.pools.addresses.isAutoAssignable(it) &&
+      new AddressFinder(allocator, service).mayHaveAgain(it, request.pool),
+  )
 }
 
 function check(

@@ -31,6 +31,7 @@
  * | free      | the Service gets its own address back (give-back.ts)           | valid          |
  * | any       | a check fails, also as urgent, and there has been no pool yet  | awaitingPool   |
  * | any       | no pool has the address, and its own one has not existed yet   | awaitingPool   |
+ * | any       | no pool has the address, and one has just gained a former one  | free           |
  * | tolerated | the Service gets another address of the family                 | free           |
  * | any       | the Service gets other addresses on request, or needs none     | free           |
  * | any       | the Service is deleted                                         | retained, free |

@@ -24,6 +24,8 @@ export class PoolTable {
   /** Labels by name of the namespace. */
   readonly #namespaces: ReadonlyMap<string, Labels>
   #pools: ReadonlyMap<string, Pool> = new Map()
+  /** Before their last change. */
+  #previous = this.#pools
   /** By pool. */
   #options: ReadonlyMap<string, AllocationOptions> = new Map()
   #special = new SpecialAddresses()
@@ -65,6 +67,7 @@ export class PoolTable {
     const withOtherOptions = [...changedKeys(this.#options, options, Object.is)]
     const changed = changedKeys(this.#pools, pools, Object.is)
     for (const name of withOtherOptions) if (pools.has(name)) changed.add(name)
+    if (changed.size > 0) this.#previous = this.#pools
     this.#pools = pools
     this.#options = options
     this.#hasOverlaps = [...pools.values()].some(({ overlaps }) => overlaps)
@@ -156,6 +159,11 @@ export class PoolTable {
 
   isInPool(ip: Ip): boolean {
     return this.addresses.poolOf(ip) !== undefined
+  }
+
+  /** Returns whether no pool had the address before their last change. */
+  isNew(ip: Ip): boolean {
+    return poolsAt(this.#previous, ip).length === 0
   }
 
   /** Returns true if several pools contain the address: only a Service that has it keeps it. */
