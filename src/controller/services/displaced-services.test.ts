@@ -7,7 +7,7 @@ import type { FakeController } from '../../../test/fakes/controller.ts'
 import { requestIps, requestPool } from '../../../test/fakes/services.ts'
 import { healthy } from '../../../test/fakes/snapshot.ts'
 import type { Obj } from '../../../test/fakes/snapshot.ts'
-import { ALLOW_SHARED_IP } from '../../core/config/annotations.ts'
+import { ADDRESS_COUNT, ALLOW_SHARED_IP, MAX_COUNT } from '../../core/config/annotations.ts'
 import { IP_ADDRESS_POOLS, SERVICES } from '../../ports/resources.ts'
 import { findProblems } from '../../report/problems.ts'
 
@@ -56,17 +56,62 @@ test('displaced: a Service returns from a valid address after 23 hours, and that
   assert.deepEqual([[...it.warnings], await findDisplaced(it)], [[], []])
 })
 
-test('displaced: the reports name it, with a command that accepts its address', async () => {
-  const it = await displace()
+/** Returns a function that runs the command of the reports, and waits for the controller. */
+async function findAcceptCommand(it: FakeController): Promise<() => Promise<void>> {
   const [problem] = await findDisplaced(it)
-  assert.match(problem?.reason ?? '', /^displaced: from 192.0.2.10: 192.0.2.10 is in no pool$/)
-  assert.match(problem?.remedy ?? '', /service web metallb.io\/loadBalancerIPs=192.0.2.19$/)
-  await it.service('web', {}, requestIps('192.0.2.19'))
-  await it.waitUntilIdle()
-  assert.deepEqual(await findDisplaced(it), [])
-  await it.service('web')
+  const command = /kubectl -n d annotate --overwrite service web (\S+)=(\S+)$/
+  const [, key = '', value] = command.exec(problem?.remedy ?? '') ?? assert.fail('no command')
+  const patch = { metadata: { annotations: { [key]: value } } }
+  return async () => {
+    await it.cluster.patch(SERVICES, { namespace: 'd', name: 'web' }, patch)
+    await it.waitUntilIdle()
+  }
+}
+
+for (const hasLeader of [true, false]) {
+  test(`displaced: the reports name it, with a command that accepts its address ${hasLeader ? 'at once' : 'for the next leader'}`, async () => {
+    const it = await displace()
+    const [problem] = await findDisplaced(it)
+    assert.match(problem?.reason ?? '', /^displaced: from 192.0.2.10: 192.0.2.10 is in no pool$/)
+    const accept = await findAcceptCommand(it)
+    if (!hasLeader) it.kill()
+    await accept()
+    if (!hasLeader) it.start()
+    await it.waitUntilIdle()
+    assert.deepEqual(await findDisplaced(it), [])
+    await it.pool('lan', LAN)
+    await expectAddresses(it, { web: ['192.0.2.19'] })
+  })
+}
+
+test('displaced: after a later move, that command neither moves the Service nor accepts the move', async () => {
+  const it = await displace()
+  const accept = await findAcceptCommand(it)
+  await accept()
+  await accept()
+  await it.pool('lan', { addresses: ['192.0.2.30-192.0.2.99'] })
+  await expectAddresses(it, { web: ['192.0.2.30'] })
+  await accept()
+  await expectAddresses(it, { web: ['192.0.2.30'] })
+  await pass(it, HOURS_MS)
   await it.pool('lan', LAN)
   await expectAddresses(it, { web: ['192.0.2.19'] })
+})
+
+test('displaced: that command accepts the further addresses of a Service that requests its first one', async () => {
+  const pool = (...addresses: string[]) => it.pool('lan', { addresses }, { [MAX_COUNT]: '2' })
+  const it = await startController({})
+  await pool('192.0.2.10-192.0.2.99')
+  const annotations = { ...requestIps('192.0.2.10').annotations, [ADDRESS_COUNT]: '2' }
+  await it.service('web', {}, { annotations })
+  await expectAddresses(it, { web: ['192.0.2.10', '192.0.2.11'] })
+  await pool('192.0.2.10/32', '192.0.2.19-192.0.2.99')
+  await expectAddresses(it, { web: ['192.0.2.10', '192.0.2.19'] })
+  const accept = await findAcceptCommand(it)
+  await accept()
+  assert.deepEqual(await findDisplaced(it), [])
+  await pool('192.0.2.10-192.0.2.99')
+  await expectAddresses(it, { web: ['192.0.2.10', '192.0.2.19'] })
 })
 
 for (const [what, end] of [
@@ -126,50 +171,3 @@ test('displaced: a restored Service returns to the address of its backup', async
   await it.service('web', {}, { annotations })
   await expectAddresses(it, { web: ['192.0.2.10'] })
 })
-
-test('deleted: a Service that is created again gets the pool and the shared address of a new one', async () => {
-  const it = await startController({ public: [PUBLIC] })
-  for (const name of ['tcp', 'udp']) await it.service(name)
-  await it.waitUntilIdle()
-  for (const name of ['tcp', 'udp']) await it.deleteService(name)
-  await it.service('tcp', {}, SHARED)
-  await it.service('udp', { ports: [{ port: 80, protocol: 'UDP' }] }, SHARED)
-  await expectAddresses(it, { tcp: ['198.51.100.10'], udp: ['198.51.100.10'] })
-  for (const name of ['tcp', 'udp']) await it.deleteService(name)
-  await it.pool('team', { ...LAN, serviceAllocation: { priority: 1, namespaces: ['d'] } })
-  await it.service('tcp')
-  await expectAddresses(it, { tcp: ['192.0.2.10'] })
-})
-
-test('deleted: the next leader knows its address, also if it is created again before that starts', async () => {
-  const it = await startController({ lan: [LAN] })
-  for (const name of ['a', 'b', 'c']) await it.service(name)
-  await it.waitUntilIdle()
-  for (const name of ['a', 'b', 'c']) await it.deleteService(name)
-  await it.waitUntilIdle()
-  it.kill()
-  await it.service('c')
-  it.start()
-  await it.waitUntilIdle()
-  for (const name of ['new', 'b']) await it.service(name)
-  await expectAddresses(it, { b: ['192.0.2.11'], c: ['192.0.2.12'], new: ['192.0.2.13'] })
-  const { deleted } = await it.poolStatus('lan')
-  assert.deepEqual(deleted, [{ service: 'd/a', addresses: ['192.0.2.10'] }])
-})
-
-for (const length of [3, 40]) {
-  test(`exchange: a ring of ${length} Services gets the requested addresses`, async () => {
-    const it = await startController({ lan: [LAN] })
-    const request = async (shift: number) => {
-      const expected: Record<string, string[]> = {}
-      for (let i = 0; i < length; i++) {
-        const ip = `192.0.2.${10 + ((i + shift) % length)}`
-        await it.service(`s${i}`, {}, requestIps(ip))
-        expected[`s${i}`] = [ip]
-      }
-      await expectAddresses(it, expected)
-    }
-    await request(0)
-    await request(1)
-  })
-}

@@ -73,7 +73,7 @@ test('former: they also come first if the mistyped range was full', async () => 
   const full = { addresses: ['192.0.2.11-192.0.2.13'] }
   const it = await start(full)
   await it.pool('lan', { addresses: ['192.0.22.11-192.0.22.13'] })
-  await pass(it, HOURS_MS)
+  await pass(it, DAYS_MS)
   await it.service('a')
   await it.pool('lan', full)
   await pass(it, DAYS_MS)
@@ -148,7 +148,7 @@ for (const [what, reason, set] of [
     assert.notDeepEqual(other, ['192.0.2.0'])
     assert.equal(
       it.warnings.get('web'),
-      `lost 192.0.2.0: ${reason}. Correct the cause if it is a mistake, and the Service returns; or accept the change: kubectl -n d annotate --overwrite service web metallb.io/loadBalancerIPs=${web?.join()}`,
+      `lost 192.0.2.0: ${reason}. Correct the cause if it is a mistake, and the Service returns; or accept the change: kubectl -n d annotate --overwrite service web bellwether.io/previous-addresses=${web?.join()}`,
     )
     await it.service('web', {}, requestIps('192.0.2.0'))
     await expectAddresses(it, { web: ['192.0.2.0'], new: other })

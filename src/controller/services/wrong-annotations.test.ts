@@ -108,8 +108,7 @@ test('wrong-annotations: retain-addresses of two days releases nothing, and a lo
   await it.pool('p', POOL, { [RETAIN]: '1m' })
   await it.waitUntilIdle()
   await it.clock.advance(61_000)
-  await apply(it, 'last', {})
-  assert.deepEqual((await it.addresses())['last'], ['10.0.0.1'])
+  assert.deepEqual((await it.poolStatus('p'))['retained'], [])
 })
 
 test('wrong-annotations: with a wrong retain-addresses, retained addresses stay until they expire, and no others join', async () => {

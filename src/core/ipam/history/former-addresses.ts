@@ -6,8 +6,8 @@
  * | state     | the Service has                                | it ends                                                  |
  * | --------- | ---------------------------------------------- | -------------------------------------------------------- |
  * | settled   | all its own addresses; a deleted one owns none | when a pool, another Service or a restore takes one away |
- * | displaced | only some of them, others instead, or none     | when it has them back, when its request changes, or      |
- * |           |                                                | after a day with other addresses                         |
+ * | displaced | only some of them, others instead, or none     | when it has them back, when its request changes, when a  |
+ * |           |                                                | user accepts the others, or after a day with them        |
  *
  * All others that it has had are `former` addresses. They entitle it to nothing: it gets its pool as a new Service would, and only
  * prefers them there. Other Services get own and former addresses last, but a request or a full pool gets them at once.

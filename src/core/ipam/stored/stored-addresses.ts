@@ -6,6 +6,9 @@
  * A backup keeps an annotation, unlike the status. The name keeps a copy of the Service from inheriting it. Users can write it, so
  * each address in it is checked like a request. Each write of the status also writes it, in every release, so it is never older
  * than the status.
+ *
+ * A user accepts the addresses of a displaced Service by writing them in its place: `10.0.0.9,fd00::9`. The record then replaces
+ * that text, so nothing stays that could act later.
  */
 import * as z from 'zod'
 import { ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES } from '../../config/annotations.ts'
@@ -20,7 +23,9 @@ import {
   MAX_FORMER,
   MAX_OWN,
   NO_RECORD,
+  containsAll,
   listRecorded,
+  withOwn,
   withoutIps,
 } from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
@@ -64,7 +69,7 @@ export function formatRecord(
 }
 
 /**
- * Returns the record of the Service. Its annotation counts only until the first decision about it. A restored Service has one, which
+ * Returns the record of the Service. A record in its annotation counts only until the first decision about it. A restored Service has one, which
  * comes before what is known of a deleted Service of its name. `now`: ms since 1970.
  */
 export function recordOf(
@@ -74,8 +79,19 @@ export function recordOf(
 ): AddressRecord {
   const record =
     allocator.memory.get(service.key) ?? toRecord(allocator, service, parseStored(service), now)
+  const accepted = findAccepted(allocator, service)
+  if (accepted) return withOwn(record, accepted)
   const former = record.own.length === 0 ? allocator.deleted.get(service.key) : undefined
   return former ? { ...record, former } : record
+}
+
+/** Returns the addresses of the Service if its annotation accepts exactly these. */
+function findAccepted({ ledger }: ReadonlyAllocator, { key, annotations }: Service) {
+  const text = annotations[PREVIOUS_ADDRESSES]
+  if (!text || text.startsWith('{') || text.includes(' until ')) return undefined
+  const listed = parseIps(text.split(',', MAX_OWN + 1))
+  const held = ledger.allocation(key)?.ips
+  return held && containsAll(held, listed) && containsAll(listed, held) ? held : undefined
 }
 
 /** Returns the record for a new leader, which also reads stored format 4. That has no name, so a new Service cannot use it. */
