@@ -1,6 +1,6 @@
 /**
  * Exchange of addresses among Services that keep theirs until they get others: in a ring in which each requests what the next one
- * has, none could ever move.
+ * has, none could ever move. Those that share an address of the ring, and are in the way there, move with it.
  */
 import { formatIp, includesIp } from '../../net/ip.ts'
 import type { Ip } from '../../net/ip.ts'
@@ -10,12 +10,15 @@ import { AddressFinder } from './find-addresses.ts'
 import { withoutIps } from '../history/former-addresses.ts'
 import { newAllocation } from '../ledger/ledger.ts'
 import type { Allocation } from '../ledger/ledger.ts'
+import { newSharingConflict } from '../ledger/sharing-conflicts.ts'
 import type { PlannedAllocation } from '../ledger/sharing-conflicts.ts'
 
 export const EXCHANGED = ', exchanged with another Service'
 
 /** Thousands of Services can share an address. */
 const MAX_ATTEMPTS = 10
+/** Services that move with a ring. Each of them is checked against all the others. */
+const MAX_FOLLOWERS = 100
 
 type Moving = PlannedAllocation & Pick<Allocation, 'move'>
 
@@ -27,7 +30,8 @@ interface Exchange {
 /** Returns the new addresses of the Service and the new allocations of the others in its ring, or undefined. Changes nothing. */
 export function findExchange(allocator: ReadonlyAllocator, own: Moving): Exchange | undefined {
   for (const ring of findRings(allocator, own).take(MAX_ATTEMPTS)) {
-    const exchange = planRing(allocator, own, ring)
+    const members = addFollowers(allocator, [own, ...ring])
+    const exchange = members && planMoves(allocator, members)
     if (exchange) return exchange
   }
   return undefined
@@ -40,9 +44,6 @@ export function findExchange(allocator: ReadonlyAllocator, own: Moving): Exchang
 function* findRings(allocator: ReadonlyAllocator, own: Moving): Generator<Moving[], void> {
   const { pools, ledger } = allocator
   const poolOf = (ip: Ip) => pools.poolOf([ip])?.name
-  const { ips: requested = [], pool } = own.move?.request ?? {}
-  const isWanted = (ip: Ip) =>
-    requested.length > 0 ? includesIp(requested, ip) : poolOf(ip) === pool
   const seen = new Set([own.service])
   const searched = new Set<string>()
   /** By each Service that was found: the one whose address it requests. The loop also visits those that it adds. */
@@ -55,7 +56,7 @@ function* findRings(allocator: ReadonlyAllocator, own: Moving): Generator<Moving
         if (!taker || seen.has(key)) continue
         seen.add(key)
         givers.set(taker, giver)
-        if (!taker.ips.some(isWanted)) continue
+        if (!taker.ips.some((it) => isWanted(allocator, own, it))) continue
         const ring: Moving[] = []
         for (let it: Moving = taker; it !== own; it = givers.get(it) ?? own) ring.push(it)
         yield ring.reverse()
@@ -64,29 +65,66 @@ function* findRings(allocator: ReadonlyAllocator, own: Moving): Generator<Moving
   }
 }
 
-function planRing(
+const requestedBy = ({ move }: Moving): readonly Ip[] => move?.request.ips ?? []
+
+const isWanted = ({ pools }: ReadonlyAllocator, taker: Moving, ip: Ip): boolean =>
+  requestedBy(taker).length > 0
+    ? includesIp(requestedBy(taker), ip)
+    : pools.poolOf([ip])?.name === taker.move?.request.pool
+
+/** Returns the ring, and then the moving Services that must make room for it, or for each other. Undefined: they are too many. */
+function addFollowers(
   allocator: ReadonlyAllocator,
-  own: Moving,
   ring: readonly Moving[],
-): Exchange | undefined {
-  const ips = findRequested(allocator, own, { ...(ring.at(-1) ?? own), ips: [] })
-  if (!ips) return undefined
-  const partners: Allocation[] = []
-  for (const taker of ring) {
-    const found = findRequested(allocator, taker, partners.at(-1) ?? { ...own, ips })
-    if (!found) return undefined
-    partners.push(newAllocation(allocator.ledger, taker, found, EXCHANGED))
+): readonly Moving[] | undefined {
+  // The loop also visits those that it adds.
+  const members = new Map(ring.map((it) => [it.service, it]))
+  const givers = new Map(ring.map((it, i) => [it, ring.at(i - 1)]))
+  for (const taker of members.values()) {
+    const offered = givers.get(taker)?.ips.filter((ip) => isWanted(allocator, taker, ip)) ?? []
+    for (const ip of requestedBy(taker).length > 0 ? requestedBy(taker) : offered) {
+      for (const holder of allocator.ledger.holders(ip)) {
+        const isMoving = holder.move && holder.retainedUntil === undefined
+        if (isMoving && newSharingConflict(allocator.ledger, ip, holder, taker) !== undefined)
+          members.set(holder.service, members.get(holder.service) ?? holder)
+        if (members.size > ring.length + MAX_FOLLOWERS) return undefined
+      }
+    }
   }
-  // Each has seen the plan of only one other. With more than two, the same address could be in two plans.
-  const all = [...ips, ...partners.flatMap((it) => it.ips)].map(formatIp)
-  return ring.length === 1 || new Set(all).size === all.length ? { ips, partners } : undefined
+  return [...members.values()]
+}
+
+/** The first member is the Service that is being decided. */
+function planMoves(allocator: ReadonlyAllocator, members: readonly Moving[]): Exchange | undefined {
+  const plans = new Map(members.map((it): [Moving, PlannedAllocation] => [it, { ...it, ips: [] }]))
+  /** By address: the members that have or request it. In a long ring, each needs the plans of only a few others. */
+  const concerned = new Map<string, Moving[]>()
+  const listAddresses = (it: Moving) => [...it.ips, ...requestedBy(it)].map(formatIp)
+  for (const it of members)
+    for (const ip of listAddresses(it)) concerned.getOrInsert(ip, []).push(it)
+  // Those that accept any address of a pool come last, and see all plans.
+  const { exact = [], any = [] } = Object.groupBy(members, (it) =>
+    requestedBy(it).length > 0 ? 'exact' : 'any',
+  )
+  for (const taker of [...exact, ...any]) {
+    const near = any.includes(taker)
+      ? members
+      : listAddresses(taker).flatMap((ip) => concerned.get(ip) ?? [])
+    const others = [...new Set(near)].flatMap((it) => (it !== taker && plans.get(it)) || [])
+    const ips = findRequested(allocator, taker, others)
+    if (!ips) return undefined
+    plans.set(taker, { ...taker, ips })
+  }
+  const [own, ...others] = plans.values()
+  const partners = others.map((it) => newAllocation(allocator.ledger, it, it.ips, EXCHANGED))
+  return own && { ips: own.ips, partners }
 }
 
 /** A request for an address does not take the one of the other family from the Service. */
 function findRequested(
   allocator: ReadonlyAllocator,
   { ips, move }: Moving,
-  giver: PlannedAllocation,
+  plans: readonly PlannedAllocation[],
 ) {
   if (!move) return undefined
   const { service, request } = move
@@ -98,6 +136,6 @@ function findRequested(
       (pool === undefined || allocator.pools.poolOf([ip])?.name === pool),
   )
   const all = { ...request, ips: inFamilyOrder(service, [...requested, ...others]) }
-  const found = new AddressFinder(allocator, service, [], [giver]).findAll(all)
+  const found = new AddressFinder(allocator, service, [], plans).findAll(all)
   return found.ok ? found.ips : undefined
 }

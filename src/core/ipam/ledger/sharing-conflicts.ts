@@ -132,7 +132,7 @@ function findConflict(ledger: ReadonlyLedger, ip: Ip, claimant: Claimant, claim:
 }
 
 /** The rules for namespaces only prevent new sharing: Services that share an address already keep it. */
-function newSharingConflict(
+export function newSharingConflict(
   ledger: ReadonlyLedger,
   ip: Ip,
   holder: Claimant,
