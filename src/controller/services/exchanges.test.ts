@@ -52,7 +52,7 @@ for (const [what, moves] of [
         for (const [name, ends] of [...all.slice(first), ...all.slice(0, first)])
           await apply(it, name, requestIps(`192.0.2.${ends[step]}`))
       }
-      const expected = all.map(([name, [, to]]) => [name, [`192.0.2.${to}`]])
+      const expected = all.map(([name, [, to]]) => [name, [`192.0.2.${to}`]] as const)
       await expectAddresses(it, Object.fromEntries(expected))
     }
   })

@@ -101,7 +101,7 @@ function planMoves(allocator: ReadonlyAllocator, members: readonly Moving[]): Ex
   const concerned = new Map<string, Moving[]>()
   const listAddresses = (it: Moving) => [...it.ips, ...requestedBy(it)].map(formatIp)
   for (const it of members)
-    for (const ip of listAddresses(it)) concerned.getOrInsert(ip, []).push(it)
+    for (const ip of listAddresses(it)) concerned.set(ip, [...(concerned.get(ip) ?? []), it])
   // Those that accept any address of a pool come last, and see all plans.
   const { exact = [], any = [] } = Object.groupBy(members, (it) =>
     requestedBy(it).length > 0 ? 'exact' : 'any',

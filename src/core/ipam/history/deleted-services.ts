@@ -58,7 +58,11 @@ export class DeletedServices {
     const byPool = new Map<string, Map<string, readonly Ip[]>>()
     for (const [service, all] of this.#addresses) {
       for (const [pool, ips] of Map.groupBy(all, (ip) => addresses.poolOf(ip)))
-        if (pool) byPool.getOrInsertComputed(pool.name, () => new Map()).set(service, ips)
+        if (pool)
+          byPool.set(
+            pool.name,
+            (byPool.get(pool.name) ?? new Map<string, readonly Ip[]>()).set(service, ips),
+          )
     }
     const toList = (entries: Map<string, readonly Ip[]>) => {
       for (const it of this.#findExcess(entries.keys(), entries.size - MAX_STORED))
