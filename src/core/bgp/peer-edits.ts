@@ -4,11 +4,16 @@
  *
  * An established session keeps its settings through an edit that can end it, and is then outdated (turns.ts). It gets the wanted ones
  * with its turn, or when it ends. Other edits, new peers and deleted ones apply at once.
+ *
+ * After an edit that drops an IP family, the session would return, and the turn would go on. So that edit waits while it would take
+ * the last routes of the family from this node.
  */
 import type { Turn } from '../config/crd/bgp-peer.ts'
+import type { Family } from '../net/ip.ts'
 import { formatTime } from '../rfc3339.ts'
 import { hasOtherTimers, needsReconnect } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
+import type { PeerRoutes } from './route-table.ts'
 
 export interface PeerEditFacts {
   /** As the objects have them. */
@@ -17,19 +22,36 @@ export interface PeerEditFacts {
   readonly established: ReadonlyMap<string, number>
   /** Those of this node, by name of the BGPPeer. A turn serves one session: the controller may already have passed it on. */
   readonly turns: ReadonlyMap<string, Turn>
+  /** For the settings in force. Undefined: not computed yet. */
+  readonly routes?: PeerRoutes
 }
 
 /** Returns the settings for the sessions. Those of an outdated peer are not among `wanted`. */
 export const applyEdits = (
   inForce: readonly PeerSettings[],
-  { wanted, established, turns }: PeerEditFacts,
+  facts: PeerEditFacts,
 ): PeerSettings[] =>
-  wanted.map((peer) => {
+  facts.wanted.map((peer) => {
     const old = inForce.find(({ name }) => name === peer.name)
-    const since = established.get(peer.name)
-    const mustWait = since !== undefined && turns.get(peer.name)?.sessionSince !== formatTime(since)
-    return old && mustWait && canEndSession(old, peer) ? old : peer
+    const since = facts.established.get(peer.name)
+    if (!old || since === undefined || !canEndSession(old, peer)) return peer
+    const hasTurn = facts.turns.get(peer.name)?.sessionSince === formatTime(since)
+    return hasTurn && findLostFamily(old, facts) === undefined ? peer : old
   })
+
+/** Returns a family whose routes the session has, and no established one would have with the wanted settings. */
+export const findLostFamily = (
+  { name, families }: PeerSettings,
+  { wanted, established, routes }: PeerEditFacts,
+): Family | undefined =>
+  families.find(
+    (family) =>
+      !wanted.some((it) => established.has(it.name) && it.families.includes(family)) &&
+      routes
+        ?.get(name)
+        ?.values()
+        .some(({ prefix }) => prefix.family === family),
+  )
 
 /** Some routers end the session when BFD starts, ends or changes its port. New intervals apply within a BFD session. */
 const canEndSession = (a: PeerSettings, b: PeerSettings): boolean =>

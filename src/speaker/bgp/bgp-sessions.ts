@@ -4,7 +4,7 @@
  */
 import { withTimeout } from '../../adapters/process/delay.ts'
 import { doubleDelay } from '../../core/backoff.ts'
-import { applyEdits } from '../../core/bgp/peer-edits.ts'
+import { applyEdits, findLostFamily } from '../../core/bgp/peer-edits.ts'
 import type { PeerEditFacts } from '../../core/bgp/peer-edits.ts'
 import type { Turn } from '../../core/config/crd/bgp-peer.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -48,7 +48,6 @@ export class BgpSessions implements BgpBackend {
   #facts: PeerEditFacts = { wanted: [], established: new Map(), turns: new Map() }
   /** The settings in force. */
   #peers: readonly PeerSettings[] = []
-  #routes: PeerRoutes | undefined
   #startedAt = 0
   #restartMs = MIN_RESTART_MS
   #restartTimer: { cancel(): void } | undefined
@@ -62,7 +61,7 @@ export class BgpSessions implements BgpBackend {
   }
 
   setPeers(wanted: readonly PeerSettings[]): void {
-    if (!this.#routes) this.#startWait.awaitAttempt()
+    if (!this.#facts.routes) this.#startWait.awaitAttempt()
     this.#applyEdits({ wanted })
   }
 
@@ -71,11 +70,12 @@ export class BgpSessions implements BgpBackend {
   }
 
   setRoutes(routes: PeerRoutes, changes: PeerRouteChanges): void {
-    this.#routes = routes
+    this.#facts = { ...this.#facts, routes }
     if (this.#peers.length === 0) this.#startWait.endWithin(0)
     if (this.#stopping) return
     if (this.#thread) this.#thread.send({ kind: 'routes', routes: changes })
     else this.#startIfNeeded()
+    this.#applyEdits({})
   }
 
   /**
@@ -90,14 +90,14 @@ export class BgpSessions implements BgpBackend {
   notReady(): string[] {
     const lacksSession = this.#requiresSession && this.#established.size === 0
     if (this.#startWait.isOver && !lacksSession) return []
-    if (!this.#routes) return ['BGP routes not computed yet']
+    if (!this.#facts.routes) return ['BGP routes not computed yet']
     return this.#peers
       .filter(({ name }) => !this.#established.has(name))
       .map(({ name }) => `BGP session with ${name} not established yet`)
   }
 
   async fetchView(): Promise<SessionReports> {
-    const isRunning = this.#peers.length > 0 && this.#routes !== undefined
+    const isRunning = this.#peers.length > 0 && this.#facts.routes !== undefined
     const view = this.#thread && (await this.#view.fetch())
     return { isRunning, sessions: view?.answer?.map((it) => this.#markOutdated(it)) }
   }
@@ -137,7 +137,15 @@ export class BgpSessions implements BgpBackend {
 
   #markOutdated<T extends SessionStatus>(session: T): T {
     const i = this.#peers.findIndex(({ name }) => name === session.peer)
-    return this.#peers[i] === this.#facts.wanted[i] ? session : { ...session, isOutdated: true }
+    const peer = this.#peers[i]
+    if (!peer || peer === this.#facts.wanted[i]) return session
+    const family = findLostFamily(peer, this.#facts)
+    const problem = `an edit waits, since it would withdraw the IPv${family} routes: take it back, or see docs/bgp-failures.md#changes-of-the-configuration`
+    return {
+      ...session,
+      isOutdated: true,
+      problems: session.problems.concat(family ? problem : []),
+    }
   }
 
   /**
@@ -145,7 +153,8 @@ export class BgpSessions implements BgpBackend {
    * announced them again (RFC 4724, section 4.2).
    */
   #startIfNeeded(): void {
-    if (this.#peers.length > 0 && this.#routes && !this.#restartTimer) this.#start(this.#routes)
+    const { routes } = this.#facts
+    if (this.#peers.length > 0 && routes && !this.#restartTimer) this.#start(routes)
   }
 
   #start(routes: PeerRoutes): void {

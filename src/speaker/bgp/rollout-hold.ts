@@ -3,7 +3,8 @@
  * stops at this node, whichever value, image or backend is the cause. The speaker holds in two cases:
  *
  * - It is new, and has had no session yet, although its node has had one (core/bgp/last-sessions.ts).
- * - It has the turn of a BGPPeer, and fails to connect to it. Only one node has that turn.
+ * - It has the turn of a BGPPeer, and no session with it. Only one node has that turn. A good turn is too short for the kubelet to
+ *   notice, which needs three probes; waiting for an error would let an update pass for 10 s more.
  *
  * No other loss of a session counts: a rolling update would replace all speakers at once if a router made them not ready.
  * The backend has its own, limited wait (start-wait.ts), which also covers the time until the BGPPeers are listed.
@@ -79,8 +80,9 @@ export class RolloutHold {
     const unreported = this.#deps.usesFrr ? NO_FRR_REPORT : NOT_STARTED
     return [...this.#statuses].flatMap(([name, status]) => {
       const session = this.#sessions.find(({ peer }) => peer === name)
-      const failsInTurn = status.turn?.node === self.node && session?.lastError
-      if (!failsInTurn && !(this.#isNew && mayHaveCostSession(status, self))) return []
+      const isDownInTurn =
+        status.turn?.node === self.node && session && session.state !== 'established'
+      if (!isDownInTurn && !(this.#isNew && mayHaveCostSession(status, self))) return []
       const error = session ? (session.lastError?.text ?? 'not established yet') : unreported
       return `BGPPeer ${name}: ${error}`
     })

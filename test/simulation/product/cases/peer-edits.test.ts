@@ -1,6 +1,7 @@
 /** Edits of a BGPPeer that need new sessions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SERVICES } from '../../../../src/ports/resources.ts'
 import { ROUTER } from '../world/administrator.ts'
 import { perform } from '../world/perform.ts'
 import type { World } from '../world/world.ts'
@@ -80,18 +81,28 @@ test('sim/peer-edits: a ready node whose speaker has lost the API server takes i
     assert.deepEqual(changedNodes(world), ['w1', 'w2', 'w3', 'w4'])
   }))
 
-test('sim/peer-edits: a session keeps the routes of its IP family until its turn', () =>
+/** The session has only IPv4, and the edit would leave it only IPv6. */
+const withDroppedFamily = (work: (world: World) => Promise<void>) =>
   withBgpCluster(3, async (world) => {
     await editPeer(world, { dualStackAddressFamily: false })
-    await world.clock.advance(30_000)
-    world.router.fault = 'silent'
+    assert.equal(await watchNextHops(world, 30_000), 2, 'IPv6 has no routes to lose')
     await editPeer(world, { peerAddress: 'fd00::254' })
-    assert.equal(await watchNextHops(world, 30_000), 2)
-    world.router.fault = undefined
+    assert.equal(await watchNextHops(world, 120_000), 3)
+    await work(world)
+    await world.clock.advance(30_000)
+    const states = sessionsOf(world).map((it) => [it.established, it.outdated, it.error])
+    assert.deepEqual(states, Array(3).fill([true, undefined, undefined]))
+  })
+
+test('sim/peer-edits: an edit that drops an IP family with routes waits, and says so, until it is taken back', () =>
+  withDroppedFamily(async (world) => {
+    assert.match(sessionsOf(world)[0]?.error ?? '', /would withdraw the IPv4 routes.*take it back/)
     await editPeer(world, { peerAddress: ROUTER.address })
-    assert.equal(await watchNextHops(world, 30_000), 2)
-    assert.equal(nextHopsOf(world).length, 3)
+    assert.equal(await watchNextHops(world, 30_000), 3)
   }))
+
+test('sim/peer-edits: that edit goes on when the family has no more routes', () =>
+  withDroppedFamily((world) => world.cluster.delete(SERVICES, { namespace: 'red', name: 'a' })))
 
 test('sim/peer-edits: a turn that begins during a good update leaves a route, and both end', () =>
   withBgpCluster(3, async (world) => {

@@ -86,6 +86,16 @@ for (const order of [
     }))
 }
 
+test('sim/wrong-peer-edit: an update waits before the first attempt to connect has failed', () =>
+  withBgpCluster(2, async (world) => {
+    world.router.fault = 'silent'
+    await editPeer(world, { password: 'wrong' })
+    await world.clock.advance(5000)
+    updateSpeakers(world, ['w2', 'w1'])
+    assert.equal(await watchNextHops(world, LONG_MS), 1)
+    assert.deepEqual(listNotReady(world), ['w1'])
+  }))
+
 test('sim/wrong-peer-edit: a planned change ends when the router follows', () =>
   withBgpCluster(3, async (world) => {
     world.router.fault = 'silent'

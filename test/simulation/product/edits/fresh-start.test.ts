@@ -49,11 +49,17 @@ const differs = (a: Behavior, b: Behavior, { path }: Edit): boolean =>
     (subject) => path[1] !== 'annotations' || !subject.endsWith(` ${path[2]}`),
   )
 
+/** Running speakers hold back an edit that drops their last session for IPv6, so this one goes to the other BGPPeer. */
+const APPLIED: typeof VALUES = {
+  ...VALUES,
+  'BGPPeer spec.dualStackAddressFamily': { of: 'internal' },
+}
+
 const fields = listFields().filter(isEditable)
 
 for (const field of fields) {
   test(`sim/fresh-start: after an edit of ${field.name}`, async () => {
-    const edits = listEdits(field, EXAMPLES, VALUES[field.name])
+    const edits = listEdits(field, EXAMPLES, APPLIED[field.name])
     assert.notEqual(edits.edits.length, 0, 'give this field a row in VALUES (values.ts)')
     const hasEffect = await compareWithFreshStarts(edits)
     assert.ok(
