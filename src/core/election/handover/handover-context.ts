@@ -27,6 +27,8 @@ export type HandoverCount = 'released' | 'taken' | 'yielded' | 'expired'
 export class HandoverContext {
   readonly self: string
   readonly peerKind: (name: string) => PeerKind
+  /** Returns whether the release of an address, whose time has passed, should end without a new owner. */
+  readonly isInVain: (ip: string) => boolean
   /** True during the shutdown of this node. */
   leaving = false
   /** As the elected owner, this node takes back an address that it has yielded. */
@@ -43,9 +45,15 @@ export class HandoverContext {
   #seq: number
 
   /** `seq`: higher than any this node has sent before, such as the start time in ms. */
-  constructor(self: string, peerKind: (name: string) => PeerKind, seq: number) {
+  constructor(
+    self: string,
+    peerKind: (name: string) => PeerKind,
+    seq: number,
+    isInVain: (ip: string) => boolean,
+  ) {
     this.self = self
     this.peerKind = peerKind
+    this.isInVain = isInVain
     this.#seq = seq
   }
 

@@ -43,9 +43,14 @@ export class Handover {
    */
   readonly #lastSeqs = new LruMap<string, number>(MAX_SEQS)
 
-  /** `seq`: higher than any this node has sent before, such as the start time in ms. */
-  constructor(self: string, peerKind: (name: string) => PeerKind, seq: number) {
-    this.#context = new HandoverContext(self, peerKind, seq)
+  /** `seq`: higher than any this node has sent before, such as the start time in ms. `isInVain`: as in the context. */
+  constructor(
+    self: string,
+    peerKind: (name: string) => PeerKind,
+    seq: number,
+    isInVain = (_ip: string) => false,
+  ) {
+    this.#context = new HandoverContext(self, peerKind, seq, isInVain)
   }
 
   get counts(): Readonly<Record<HandoverCount, number>> {
