@@ -59,7 +59,7 @@ for (const [what, moves] of [
 }
 
 test('exchange: the same for full pools', async () => {
-  const pool = (ip: string) => [{ addresses: [`${ip}/32`] }] as const
+  const pool = (ip: string): [object] => [{ addresses: [`${ip}/32`] }]
   const it = await startController({ p: pool('192.0.2.10'), q: pool('192.0.2.11') })
   for (const [a, b] of ['pq', 'qp']) {
     for (const name of ['a0', 'b0', 'a1', 'b1'])
