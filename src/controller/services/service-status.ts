@@ -50,8 +50,22 @@ export function hasAddresses(object: KubeObject, addresses: AssignedAddresses): 
     stored?.[ALLOCATED_FROM_POOL] === addresses.pool &&
     stored?.[PREVIOUS_ADDRESSES] === addresses.record &&
     stored?.[HOME_NODE] === addresses.homeNode &&
-    grantedOf(object)?.message === addresses.grants &&
-    hasIngress(object, addresses)
+    hasAddressStatus(object, addresses)
+  )
+}
+
+export const hasAddressStatus = (object: KubeObject, addresses: AssignedAddresses): boolean =>
+  grantedOf(object)?.message === addresses.grants && hasIngress(object, addresses)
+
+/** Returns the annotations that are missing or have another value. Users may set another home node. */
+export function findChangedAnnotations(object: KubeObject, addresses: AssignedAddresses): string[] {
+  const stored = object.metadata.annotations ?? {}
+  const wanted = buildAnnotations({
+    ...addresses,
+    homeNode: stored[HOME_NODE] ?? addresses.homeNode,
+  })
+  return [ALLOCATED_FROM_POOL, PREVIOUS_ADDRESSES, HOME_NODE].filter(
+    (it) => stored[it] !== wanted[it],
   )
 }
 

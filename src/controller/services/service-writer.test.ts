@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { MemoryLog } from '../../../test/fakes/memory-log.ts'
 import { FakeClock, flushPromises } from '../../../test/fakes/clock.ts'
 import { FakeCluster } from '../../../test/fakes/cluster.ts'
+import type { KubeEvent } from '../../core/reasons/event-remedies.ts'
 import { ApiError } from '../../ports/cluster.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 import { SERVICES } from '../../ports/resources.ts'
@@ -206,6 +207,48 @@ for (const first of ['reply', 'watch']) {
     }
     const minutes = reportedAt.map((at) => Math.round((at - start) / 60_000))
     assert.deepEqual(minutes, [0, 2, 7, 12])
+  })
+}
+
+const [POOL, RECORD, HOME] = [
+  'metallb.io/ip-allocated-from-pool',
+  'bellwether.io/previous-addresses',
+  'bellwether.io/home-node',
+] as const
+const withAnnotations = (annotations: object) => ({ metadata: { annotations } })
+
+for (const [change, patch, reason, message] of [
+  ['removes the record', withAnnotations({ [RECORD]: null }), 'AnnotationOverwritten', RECORD],
+  ['pins an old record', withAnnotations({ [RECORD]: 'old' }), 'AnnotationOverwritten', RECORD],
+  ['removes the home node', withAnnotations({ [HOME]: null }), 'AnnotationOverwritten', HOME],
+  ['removes all annotations', { metadata: { annotations: null } }, 'AnnotationOverwritten', POOL],
+  [
+    'replaces the Service',
+    { metadata: { annotations: null }, status: null },
+    'StatusOverwritten',
+    'status',
+  ],
+  ['sets the home node', withAnnotations({ [HOME]: 'w2' }), undefined, ''],
+] as const) {
+  test(`service-writer: a program that ${change} again and again gets ${reason ?? 'no event'}`, async () => {
+    const { cluster, clock, log, stop, object } = await createWriter()
+    const events: KubeEvent[] = []
+    const writer = new ServiceWriter(
+      { cluster, clock, log, signal: stop.signal },
+      { onOverwritten: (_, event) => void events.push(event) },
+    )
+    const addresses = { ...ONE, record: '{}', homeNode: 'w1' }
+    writer.write('d/s', object, addresses)
+    for (let second = 0; second < 30; second++) {
+      await clock.advance(1000)
+      await cluster.patch(SERVICES, REF, patch)
+      const changed = await cluster.patch(SERVICES, REF, patch, { subresource: 'status' })
+      writer.write('d/s', changed, addresses)
+    }
+    assert.deepEqual(
+      events.map((it) => [it.reason, it.message.includes(message)]),
+      reason === undefined ? [] : [[reason, true]],
+    )
   })
 }
 

@@ -29,6 +29,8 @@ export const WARNING_REMEDIES: Readonly<Record<string, FindRemedy>> = {
     'specify a node that kubectl bellwether explain lists as eligible. If the node has just returned, wait until its hold-down has ended, and specify it again',
   StatusOverwritten: () =>
     'stop that program, or separate the load balancers by spec.loadBalancerClass: kubectl get --show-managed-fields -o yaml names it',
+  AnnotationOverwritten: (it) =>
+    `let the program that manages ${it} ignore these annotations, or a backup can lack its addresses`,
   UsageHigh: (it) => `add addresses to spec.addresses of ${it}, or delete unused Services`,
   ConfigurationError: (it) => `correct ${it}`,
   FieldIgnored: (it) => `correct this in ${it}, or remove it`,

@@ -76,7 +76,7 @@ function findFailure({ events }: ConvergeResult) {
 }
 
 /** The controller repeats the event at least this often. */
-const MAX_OVERWRITTEN_AGE_MS = 600_000
+export const MAX_OVERWRITTEN_AGE_MS = 600_000
 
 /** Users of one namespace cannot read the pools, but the events of their Service. */
 function explainPending(index: SnapshotIndex, service: Service, missing: string): Finding {
@@ -185,10 +185,7 @@ function overwritten(service: ServiceObject, addresses: string): Finding {
   const program = statusManager === undefined ? '' : ` (${statusManager})`
   const text = `${addresses}: another load balancer${program} writes the status, too`
   const remedy: Remedy = `stop the other program, or separate the load balancers by spec.loadBalancerClass; its name: kubectl -n ${namespace} get service ${name} --show-managed-fields -o yaml, at the manager of the subresource status`
-  const details = [
-    'or an operator removes the annotations of metallb.io and bellwether.io: let it ignore them',
-  ]
-  return error(text, remedy, details)
+  return error(text, remedy)
 }
 
 function checkMissingAddress(

@@ -187,6 +187,22 @@ test('explain: the event counts if a ConfigurationState has no room for the Serv
   assert.equal(explainAmong(50), 'add what is missing')
 })
 
+test('explain: an annotation that a program keeps removing is a warning, until its event is old', () => {
+  const explainAt = (lastTimestamp: string) => {
+    const involvedObject = { kind: 'Service', namespace: 'default', name: 'web' }
+    const event = {
+      involvedObject,
+      reason: 'AnnotationOverwritten',
+      message: MESSAGE,
+      lastTimestamp,
+    }
+    const { checks } = explainWeb({ events: [event] })
+    return checks.filter(({ status }) => status !== 'ok').map(({ status, text }) => [status, text])
+  }
+  assert.deepEqual(explainAt('2026-01-02T03:04:00Z'), [['warning', 'it fails']])
+  assert.deepEqual(explainAt('2026-01-02T02:44:00Z'), [])
+})
+
 const PREFERS_BOTH = { ipFamilyPolicy: 'PreferDualStack', clusterIPs: ['10.96.0.1', 'fd00:96::1'] }
 
 for (const [parts, remark] of [

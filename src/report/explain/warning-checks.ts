@@ -13,6 +13,7 @@ import type { Finding, Findings } from '../findings.ts'
 import { simulateAllocation } from '../snapshot/allocator.ts'
 import { isManaged } from '../snapshot/services.ts'
 import type { SnapshotIndex } from '../snapshot/snapshot-index.ts'
+import { MAX_OVERWRITTEN_AGE_MS } from './address-checks.ts'
 
 const seeEvents = ({ namespace, name }: Service): Remedy =>
   `see the events of the Service: kubectl -n ${namespace} describe service ${name}`
@@ -84,8 +85,10 @@ export function checkOtherWarnings(
           ),
         ]),
   ]
+  const overwritten = index.lastEvent(key, ['AnnotationOverwritten'], MAX_OVERWRITTEN_AGE_MS)
   return [
     ...ofNewerRelease,
+    ...(overwritten ? [toWarning(service, overwritten.message)] : []),
     ...events.flatMap(({ reason, message, fix }) => {
       if (isRemark(service, reason)) return ok(message)
       if (fix) return warning(message, fix)
