@@ -35,4 +35,10 @@ for (const [name, serve, status] of [
       assert.deepEqual(await getStatuses(server, { headers: { host } }), [200, 200, 421])
     assert.deepEqual(await getStatuses(server, { localAddress: '127.0.0.2' }), [200, 200, 403])
   })
+
+  test(`adapters/health-server: on a ${name}, an IPv6 socket to 127.0.0.1 counts as one of IPv4`, async () => {
+    await using server = await serve({ port: 0, routes })
+    const options = { host: '::ffff:127.0.0.1', headers: { host: 'localhost' } }
+    assert.deepEqual(await getStatuses(server, options), [200, 200, status])
+  })
 }
