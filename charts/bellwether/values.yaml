@@ -201,7 +201,7 @@ controller:
   resources: {}
   # -- Additional node labels, merged into `kubernetes.io/os: linux`.
   nodeSelector: {}
-  # -- Additional tolerations. Empty: two or more controllers tolerate the control plane, so that they stay on different nodes.
+  # -- Tolerations. They replace that of the control plane, which two or more controllers have so that they stay on different nodes.
   tolerations: []
   # -- Priority class. Empty: `system-cluster-critical`.
   priorityClassName: ''
@@ -211,6 +211,8 @@ controller:
   affinity: {}
   # -- Annotations of the pods.
   podAnnotations: {}
+  # -- Annotations of the Deployment.
+  deploymentAnnotations: {}
   # -- Additional labels of Deployment and pods.
   labels: {}
   livenessProbe:
@@ -324,6 +326,8 @@ speaker:
   affinity: {}
   # -- Annotations of the pods.
   podAnnotations: {}
+  # -- Annotations of the DaemonSet.
+  deploymentAnnotations: {}
   # -- Additional labels of DaemonSet and pods.
   labels: {}
   livenessProbe:
@@ -375,6 +379,8 @@ speaker:
   extraContainers: []
   # -- Additional flags, for example `--failure-detection=fast`.
   extraArgs: []
+  # -- Additional variables of the speaker's container, as a list of `{name, value}` or `{name, valueFrom}`. They replace those of the same name. `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT` name a local API server, whose certificate must have that host.
+  extraEnv: []
 
 crds:
   # -- Installs and upgrades the CustomResourceDefinitions.

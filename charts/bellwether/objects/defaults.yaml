@@ -106,6 +106,7 @@ controller:
   runtimeClassName: ""
   affinity: {}
   podAnnotations: {}
+  deploymentAnnotations: {}
   labels: {}
   livenessProbe:
     enabled: true
@@ -164,6 +165,7 @@ speaker:
   runtimeClassName: ""
   affinity: {}
   podAnnotations: {}
+  deploymentAnnotations: {}
   labels: {}
   livenessProbe:
     enabled: true
@@ -191,6 +193,7 @@ speaker:
   initContainers: {}
   extraContainers: []
   extraArgs: []
+  extraEnv: []
 crds:
   enabled: true
   validationFailurePolicy: Ignore

@@ -162,6 +162,7 @@ can have any keys.
 {{- $tls := $all.tls -}}
 {{- $_ := mergeOverwrite $object.metadata.labels $values.labels -}}
 {{- $_ := mergeOverwrite $template.metadata.labels $values.labels -}}
+{{- with $values.deploymentAnnotations -}}{{- $_ := set $object.metadata "annotations" . -}}{{- end -}}
 {{- if not (kindIs "invalid" $values.revisionHistoryLimit) -}}
 {{- $_ := set $object.spec "revisionHistoryLimit" $values.revisionHistoryLimit -}}
 {{- end -}}

@@ -64,6 +64,13 @@
 {{- end }}
 {{- $_ := set $pod "volumes" (fromYaml (include "bellwether.without" (list $pod.volumes "memberlist"))).items }}
 {{- end }}
+{{- /* Server-side apply refuses two variables of one name. */}}
+{{- range $extra := $values.extraEnv }}
+{{- range $container.env }}
+{{- if eq .name $extra.name }}{{- $_ := set $container "env" (without $container.env .) }}{{- end }}
+{{- end }}
+{{- $_ := set $container "env" (append $container.env $extra) }}
+{{- end }}
 {{- end }}
 {{- if or (ne $object.kind "ConfigMap") $values.excludeInterfaces.enabled }}
 ---

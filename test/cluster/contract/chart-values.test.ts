@@ -161,3 +161,55 @@ test('chart-values: a strategy that names only the type RollingUpdate keeps our 
     assert.deepEqual(await render(own), own)
   }
 })
+
+interface Workload {
+  readonly kind: string
+  readonly metadata: { readonly annotations?: object }
+  readonly spec: {
+    readonly template: { readonly spec: { readonly containers: { env?: { name: string }[] }[] } }
+  }
+}
+
+/** Returns the Deployment and the DaemonSet. */
+async function renderWorkloads(values: object): Promise<[Workload, Workload]> {
+  const { stdout, stderr } = await template(write('workloads.json', values))
+  const objects = parseAllDocuments(stdout).map((it) => it.toJS() as Workload | null)
+  const find = (kind: string) => objects.find((it) => it?.kind === kind) ?? assert.fail(stderr)
+  return [find('Deployment'), find('DaemonSet')]
+}
+
+test('chart-values: deploymentAnnotations are those of Deployment and DaemonSet, and restart no pod', async () => {
+  const [controller, speaker] = [{ 'example.com/reload': 'true' }, { 'example.com/team': 'a' }]
+  const plain = await renderWorkloads({})
+  const annotated = await renderWorkloads({
+    controller: { deploymentAnnotations: controller },
+    speaker: { deploymentAnnotations: speaker },
+  })
+  assert.deepEqual(
+    annotated.map(({ metadata, spec }) => [metadata.annotations, spec]),
+    [
+      [controller, plain[0].spec],
+      [speaker, plain[1].spec],
+    ],
+  )
+})
+
+test("chart-values: speaker.extraEnv follows the chart's variables, and replaces those of the same name", async () => {
+  const extraEnv = [
+    { name: 'KUBERNETES_SERVICE_HOST', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
+    { name: 'KUBERNETES_SERVICE_PORT', value: '6443' },
+    { name: 'METALLB_HOST', value: '127.0.0.1' },
+    { name: 'METALLB_ML_BIND_ADDR', value: '0.0.0.0' },
+  ]
+  const names = extraEnv.map(({ name }) => name)
+  for (const enabled of [true, false]) {
+    const render = async (values: object) => {
+      const speaker = { memberlist: { enabled }, ...values }
+      const [, { spec }] = await renderWorkloads({ connectionForwarding: true, speaker })
+      return spec.template.spec.containers.map(({ env }) => env)
+    }
+    const [own = [], filter] = await render({})
+    const others = own.filter(({ name }) => !names.includes(name))
+    assert.deepEqual(await render({ extraEnv }), [[...others, ...extraEnv], filter])
+  }
+})
