@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
-import { NODE_DATABASE, nodeVulnerabilities } from './node-vulnerabilities.ts'
+import { NODE_DATABASE, nodeVulnerabilities, readNodeDatabase } from './node-vulnerabilities.ts'
 
 interface Component {
   readonly name: string
@@ -86,7 +86,7 @@ async function packages(components: readonly Component[], fetch: Fetch): Promise
 /** Node.js publishes a vulnerability together with its fix. */
 async function node(versions: ReadonlySet<string>, fetch: Fetch): Promise<Vulnerability[]> {
   if (versions.size === 0) throw new Error('expected an SBOM of the image, got one without Node.js')
-  const database = await (await request(NODE_DATABASE, fetch)).text()
+  const database = readNodeDatabase(await (await request(NODE_DATABASE, fetch)).bytes())
   return [...versions].flatMap((it) =>
     nodeVulnerabilities(it, database).map((id) => ({ component: `node ${it}`, id, hasFix: true })),
   )

@@ -1,15 +1,35 @@
 /** Checks `make audit` without internet access: the databases of vulnerabilities are replaced. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { vulnerable } from '../../../tools/audit.ts'
-import { NODE_DATABASE, nodeVulnerabilities } from '../../../tools/node-vulnerabilities.ts'
+import {
+  NODE_DATABASE,
+  nodeVulnerabilities,
+  readNodeDatabase,
+} from '../../../tools/node-vulnerabilities.ts'
 
-/** Three entries in the format of the database. */
-const file = readFileSync(
-  new URL('../../support/inputs/node-vulnerabilities.json', import.meta.url),
-  'utf8',
-)
+/** Three entries in the format of the database, by their numbers. */
+const entries = JSON.parse(
+  readFileSync(new URL('../../support/inputs/node-vulnerabilities.json', import.meta.url), 'utf8'),
+) as Record<string, object>
+
+/** Returns an archive of the database with these files. */
+function pack(files: Readonly<Record<string, object>>): Uint8Array<ArrayBuffer> {
+  using root = mkdtempDisposableSync(join(tmpdir(), 'bellwether-database-'))
+  const folder = join(root.path, 'security-wg-main/vuln/core')
+  mkdirSync(folder, { recursive: true })
+  for (const [name, content] of Object.entries(files)) {
+    writeFileSync(join(folder, `${name}.json`), JSON.stringify(content))
+  }
+  return new Uint8Array(execFileSync('tar', ['-czf', '-', '-C', root.path, 'security-wg-main']))
+}
+
+/** Its index lacks the entries. */
+const file = pack({ ...entries, index: {} })
 
 const [libc, zod] = [
   'pkg:deb/debian/libc6@2.36?arch=amd64&distro=debian-12&upstream=glibc',
@@ -67,6 +87,10 @@ test('audit: a vulnerability of Node.js counts on Linux, until its release line 
     ['26.0.0', []],
   ]
   for (const [version, expected] of cases) {
-    assert.deepEqual(nodeVulnerabilities(version, file), expected, version)
+    assert.deepEqual(nodeVulnerabilities(version, readNodeDatabase(file)), expected, version)
   }
+})
+
+test('audit: a database of Node.js without entries is an error', () => {
+  assert.throws(() => readNodeDatabase(pack({ index: {} })), /expected files .*, got none/)
 })
