@@ -7,7 +7,7 @@ import { must, run } from './processes.ts'
 import { step } from './progress.ts'
 import { CACHE } from './environment.ts'
 
-const COSIGN_VERSION = 'v3.1.1'
+const COSIGN_VERSION = 'v3.1.7'
 
 /** Returns the path of `cosign`. Builds it if neither the machine nor the cache has it. */
 export async function cosignBinary(): Promise<string> {

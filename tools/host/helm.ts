@@ -10,14 +10,17 @@ import { CACHE } from './environment.ts'
 import { firstAvailable } from './download.ts'
 import { installFromCondaForge } from './conda-forge.ts'
 
-/** Built from source. Any patch version of the machine or of conda-forge serves, too. */
-const VERSIONS = { 3: '3.19.5', 4: '4.2.0' }
+/**
+ * Built from source. Any patch version of the machine serves, too. conda-forge and its mirrors can
+ * lag behind, so their newest one up to this minor version is taken.
+ */
+const VERSIONS = { 3: '3.22.2', 4: '4.3.3' }
 type Major = keyof typeof VERSIONS
 
 export const CHART = fileURLToPath(new URL('../../charts/bellwether', import.meta.url))
 
 /** Returns the path of `helm`. */
-export async function helmBinary(major: Major = 3, { mayCompile = true } = {}): Promise<string> {
+export async function helmBinary(major: Major = 4, { mayCompile = true } = {}): Promise<string> {
   const minor = VERSIONS[major].replace(/\.\d+$/, '')
   const { stdout } = await run(['helm', 'version', '--short']).catch(() => ({ stdout: '' }))
   if (stdout.startsWith(`v${minor}.`)) return 'helm'
@@ -26,7 +29,7 @@ export async function helmBinary(major: Major = 3, { mayCompile = true } = {}): 
   await locked('helm', async () => {
     if (existsSync(binary)) return
     await firstAvailable(
-      () => installFromCondaForge([`kubernetes-helm=${minor}`], ['helm'], folder),
+      () => installFromCondaForge([`kubernetes-helm>=${major},<${minor}.999`], ['helm'], folder),
       ...(mayCompile ? [() => build(major, folder)] : []),
     )
   })

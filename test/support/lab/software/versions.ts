@@ -7,7 +7,8 @@ export const KUBERNETES_VERSIONS = [
   'v1.34.4',
   'v1.35.12',
   'v1.36.8',
-  'v1.37.3',
+  'v1.37.4',
+  'v1.38.0',
 ] as const
 
 /** Returns the version of Kubernetes for a minor version such as `1.34`. Throws if the lab does not support it. */
@@ -26,5 +27,5 @@ export const KUBERNETES_MINOR = Number(KUBERNETES_VERSION.split('.')[1])
  * the progress notifications of 3.4.31, 3.5.13 or newer, and Debian 12 has 3.4.23.
  */
 export const ETCD_VERSION = 'v3.5.16'
-/** The version of MetalLB 0.16. */
-export const FRR_K8S_VERSION = 'v0.0.25'
+/** The version of MetalLB 0.16.2. */
+export const FRR_K8S_VERSION = 'v0.0.27'
