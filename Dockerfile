@@ -1,8 +1,8 @@
 # The stage `build` has a compiler and all packages, the last one only the runtime files, without a shell or a package
 # manager. `build` runs on this machine and cross-compiles for the target platform (linux/amd64, linux/arm64):
-#   docker buildx build --platform linux/amd64,linux/arm64 .
-# Pinned by digest, since a tag can change. `make base-image` writes the newest one.
-ARG BASE=docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
+#   docker buildx build --pull --platform linux/amd64,linux/arm64 .
+# The tag has the newest Node.js 26, and `--pull` replaces an older copy on this machine. A release records the digest.
+ARG BASE=docker.io/library/node:26-bookworm-slim
 
 # Docker's legacy builder sets neither BUILDPLATFORM nor TARGETARCH; `linux` alone means this machine. It cannot build for
 # another processor: then this COPY fails at once, and the error has the name of the stage. Other builders skip both stages.
@@ -15,6 +15,10 @@ COPY --from=another-processor-needs-docker-buildx-or-buildkit /native /
 FROM ${BASE} AS runtime
 
 FROM --platform=${BUILDPLATFORM:-linux} ${BASE} AS build
+# The last security release of Node.js.
+ARG MIN_NODE=26.15.0
+RUN version=$(node --print process.versions.node) && dpkg --compare-versions "$version" ge "$MIN_NODE" \
+ || { echo "The base image has Node.js $version, but Bellwether needs $MIN_NODE or newer. Build with --pull, or update the image that BASE names." >&2; exit 1; }
 ENV DEBIAN_FRONTEND=noninteractive
 RUN apt-get update \
  && apt-get install -y --no-install-recommends python3 make g++ ca-certificates \
@@ -50,6 +54,9 @@ RUN case "$(cat /target-arch)" in arm64) cc=aarch64-linux-gnu-gcc;; amd64) cc=x8
  && $cc -std=gnu2x -O2 -Wall -Wextra -Werror -shared -fPIC -s -o /image/usr/local/lib/nft-preload.so tools/nft-preload.c \
  && echo /usr/local/lib/nft-preload.so > /image/etc/ld.so.preload
 COPY --from=runtime /usr/local/bin/node /image/usr/local/bin/node
+# The copies of a tag for two platforms can differ in age. The check above and the SBOM saw only that of this stage.
+RUN grep -qaF "/release/$(node --version)/" /image/usr/local/bin/node \
+ || { echo "The base image for $(cat /target-arch) has another Node.js than $(node --version). Build with --pull, or update the image that BASE names." >&2; exit 1; }
 # The tools of the connection filter (3 MB), the shared libraries of all programs, and their licenses. Creates the
 # configuration files that glibc reads. Copied files have the modes of the checkout, which depend on its umask.
 RUN node tools/debian-files.ts /image /usr/sbin/nft /usr/sbin/conntrack /usr/sbin/xtables-nft-multi \

@@ -1,4 +1,4 @@
-# Weekly pull requests with new versions. `make base-image` updates Node.js in the image.
+# Weekly pull requests with new versions.
 version: 2
 updates:
   - package-ecosystem: npm

@@ -13,9 +13,9 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    # Debian; `make base-image` replaces it.
+    # Debian, as in the Dockerfile.
     container:
-      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
+      image: docker.io/library/node:26-bookworm-slim
       # The runner's first process does not reap the daemons of a lab that have ended.
       options: --privileged --init
       # containerd cannot put its overlays on that of the container. The runner has not loaded br_netfilter.
@@ -23,7 +23,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git kmod make
       - run: modprobe br_netfilter
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Take the parent of a tag, whose own image does not exist yet
@@ -35,13 +35,13 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
+      image: docker.io/library/node:26-bookworm-slim
       options: --privileged --init
       volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git kmod make
       - run: modprobe br_netfilter
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Take the parent of a tag, whose own image does not exist yet
@@ -54,16 +54,16 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
+      image: docker.io/library/node:26-bookworm-slim
       options: --privileged --init
       volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git kmod make
       - run: modprobe br_netfilter
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test K8S=1.37 NO_SKIP=1
+      - run: make test K8S=1.38 NO_SKIP=1
   # A tag is published only after the upgrade from the last release. The weekly run has all parts.
   soak-parts:
     if: github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -72,7 +72,7 @@ jobs:
     outputs:
       parts: ${{ github.ref_type == 'tag' && '["upgrade"]' || steps.list.outputs.parts }}
     steps:
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - id: list
         shell: bash
@@ -87,13 +87,13 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:26-bookworm-slim@sha256:86f07bc9c5dce4578cf37e5a418b7bfc7f817cda25cde66e2b66e95ed86c4567
+      image: docker.io/library/node:26-bookworm-slim
       options: --privileged --init
       volumes: [/var/lib/bellwether-lab, '/lib/modules:/lib/modules:ro']
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git kmod make
       - run: modprobe br_netfilter
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Take the parent of a tag, whose own image does not exist yet
@@ -106,8 +106,8 @@ jobs:
     runs-on: ubuntu-24.04
     permissions: { contents: read, security-events: write }
     steps:
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: github/codeql-action/init@8aad20d150bbac5944a9f9d289da16a4b0d87c1e # v4.36.2
+      - uses: github/codeql-action/init@536ab0cf61cdc964bbc218ac93b5274e7c297b2c # v4.39.7
         with: { languages: 'javascript-typescript, actions', build-mode: none }
-      - uses: github/codeql-action/analyze@8aad20d150bbac5944a9f9d289da16a4b0d87c1e # v4.36.2
+      - uses: github/codeql-action/analyze@536ab0cf61cdc964bbc218ac93b5274e7c297b2c # v4.39.7

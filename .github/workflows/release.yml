@@ -9,14 +9,17 @@ jobs:
     # A called workflow needs the permissions of all its jobs, also of those that it skips.
     permissions: { contents: read, security-events: write }
     uses: ./.github/workflows/checks.yml
+  plugin:
+    permissions: { contents: read }
+    uses: ./.github/workflows/plugin.yml
   release:
-    needs: checks
+    needs: [checks, plugin]
     outputs: { registry: '${{ steps.tag.outputs.registry }}' }
     permissions: { contents: write, packages: write, id-token: write }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - id: tag
         run: |

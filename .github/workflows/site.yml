@@ -18,14 +18,14 @@ jobs:
     timeout-minutes: 15
     env: { COMMIT: '${{ github.event.workflow_run.head_sha || github.sha }}' }
     steps:
-      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd # v5.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false, ref: '${{ env.COMMIT }}' }
       - run: |
           url=$(gh api "repos/$GITHUB_REPOSITORY/pages" --jq .html_url)
           echo "SITE_PATH=$(cut -d / -f 4- <<< "$url")" >> "$GITHUB_ENV"
         env: { GH_TOKEN: '${{ github.token }}' }
       - run: make site SOURCE_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$COMMIT"
-      - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
+      - uses: actions/upload-pages-artifact@184611a949513b20f61dfa428290541c8711cfdf # v5.0.1
         with: { path: dist/site }
   publish:
     needs: build
@@ -35,4 +35,4 @@ jobs:
     timeout-minutes: 15
     steps:
       - id: pages
-        uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
+        uses: actions/deploy-pages@368f82528645a54fb793d4d04e342629a3f51346 # v5.0.1

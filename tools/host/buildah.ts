@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { removeTree } from './mounts.ts'
+import { ensureFiles } from './packages.ts'
 import { must, run, uninterrupted } from './processes.ts'
 import { CACHE } from './environment.ts'
 
@@ -113,6 +114,15 @@ export async function pull(name: string): Promise<void> {
   const command = buildah('pull', '--quiet', '--retry', '0', ...transport(name), name)
   const { code, stderr } = await run(command, { env: environment() })
   if (code !== 0) throw new Error(`${name}: ${stderr.trim()}`)
+}
+
+/** Returns the digest that an image has in its registry: for several architectures, that of their list. */
+export async function readDigest(name: string): Promise<string> {
+  await ensureFiles({ skopeo: 'skopeo' })
+  const options = ['--no-tags', '--format={{.Digest}}', ...transport(name)]
+  const { code, stdout, stderr } = await run(['skopeo', 'inspect', ...options, `docker://${name}`])
+  if (code !== 0) throw new Error(`${name}: ${stderr.trim()}`)
+  return stdout.trim()
 }
 
 /** Returns the ID of an image, which changes with its content. */

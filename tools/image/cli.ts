@@ -13,7 +13,7 @@ import { orCleanUp } from '../host/interruption.ts'
 import { BUILD_PACKAGES, ensureFiles } from '../host/packages.ts'
 import { needRoot } from '../host/processes.ts'
 import { step } from '../host/progress.ts'
-import { baseOrStandIn, requireBase } from './base.ts'
+import { newestBaseOrStandIn, requireBase } from './base.ts'
 import { buildProjectImage, projectImage } from './project-image.ts'
 
 const { values, positionals } = parseArgs({
@@ -24,7 +24,8 @@ const [name = '', target] = positionals
 
 const COMMANDS: Readonly<Record<string, () => Promise<void>>> = {
   async build() {
-    const base = values.base === undefined ? await baseOrStandIn() : await requireBase(values.base)
+    const base =
+      values.base === undefined ? await newestBaseOrStandIn() : await requireBase(values.base)
     const archive = await buildProjectImage(base)
     console.log(`base image: ${base}\n${projectImage()}: ${archive}`)
   },

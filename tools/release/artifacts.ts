@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { FILES_ARCHIVE } from '../../src/cli/preflight/checks/sources.ts'
 import { must } from '../host/processes.ts'
 import { step } from '../host/progress.ts'
-import { pinnedBaseImage } from '../base-image.ts'
 import { archive } from './archive.ts'
 import { releaseCharts } from './chart.ts'
 import { checksumFile, checksums } from './checksums.ts'
@@ -30,7 +29,7 @@ export async function writeArtifacts(
   folder: string,
   publicKey: string | undefined,
 ): Promise<string[]> {
-  const { version, base, key, url } = request
+  const { version, key, url } = request
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text)
   const read = (path: string) => readFileSync(join(sources.folder, path), 'utf8')
 
@@ -50,9 +49,8 @@ export async function writeArtifacts(
   write('release-notes.md', releaseNotes(read('CHANGELOG.md'), request, artifacts))
 
   const pushed = [image, ...charts].map(({ name, digest }) => ({ name, sha256: digest.slice(7) }))
-  const usedBase = base ?? pinnedBaseImage(read('Dockerfile'))
   const subjects = [...checksums(folder), ...pushed]
-  write('provenance.json', provenance(subjects, request, sources, usedBase, process.env))
+  write('provenance.json', provenance(subjects, request, sources, image.base, process.env))
   write('SHA256SUMS', checksumFile(checksums(folder)))
   const names = [image, ...charts].map(({ name, digest }) => `${name}@${digest}`)
   if (signedBy === undefined) console.log('not signed: set KEY to a private key of cosign')

@@ -3,6 +3,7 @@ import { build, pushList, sbomIn, untag, withFilesOf } from '../host/buildah.ts'
 import type { ImageArch } from '../host/buildah.ts'
 import { locked } from '../host/cache.ts'
 import { step } from '../host/progress.ts'
+import { resolveBase } from '../image/base.ts'
 import type { ReleaseRequest } from './request.ts'
 import type { SourceTree } from './source-tree.ts'
 import { startImage } from './start-image.ts'
@@ -14,6 +15,8 @@ export interface ReleasedImage {
   readonly name: string
   /** Digest of the manifest list. */
   readonly digest: string
+  /** The base image, with its digest. */
+  readonly base: string
   /** CycloneDX SBOM by architecture. */
   readonly sboms: ReadonlyMap<string, string>
 }
@@ -22,7 +25,7 @@ export interface ReleasedImage {
 export function releaseImage(
   { folder, commit }: SourceTree,
   name: string,
-  { version, base, noCache }: ReleaseRequest,
+  { version, base: wanted, noCache }: ReleaseRequest,
 ): Promise<ReleasedImage> {
   const labels = [
     'org.opencontainers.image.title=Bellwether',
@@ -31,6 +34,8 @@ export function releaseImage(
     `org.opencontainers.image.revision=${commit}`,
   ]
   return locked('images', async () => {
+    // Once, because the tag can move between the builds.
+    const base = await resolveBase(wanted)
     const images: string[] = []
     const sboms = new Map<string, string>()
     for (const arch of ARCHITECTURES) {
@@ -48,6 +53,6 @@ export function releaseImage(
     }
     const digest = await step(`pushing ${name}`, () => pushList(images, name))
     for (const image of images) await untag(image)
-    return { name, digest, sboms }
+    return { name, digest, base, sboms }
   })
 }

@@ -53,6 +53,8 @@ ${verification(artifacts)}| artifact | digest |
 | --- | --- |
 ${[artifacts.image, ...artifacts.charts].map(({ name, digest }) => `| \`${name}\` | \`${digest}\` |`).join('\n')}
 
+To build this image again, give \`make release\` its base image: \`BASE=${artifacts.image.base}\`.
+
 ## Changes
 
 ${changelogSection(changelog, version)}

@@ -21,7 +21,7 @@ const PASSAGES: readonly (readonly [branch: RegExp, release: string])[] = [
   [
     /^make plugin .*/m,
     [
-      'curl -fsSL {url}/kubectl-bellwether_linux_amd64.tar.gz | tar -xzf -   # or darwin, and arm64',
+      'curl -fsSL {url}/kubectl-bellwether_linux_amd64.tar.gz | tar -xzf -   # or linux_arm64, darwin_arm64',
       'sudo install kubectl-bellwether/kubectl* /usr/local/bin               # as root, omit sudo',
     ].join('\n'),
   ],

@@ -6,7 +6,8 @@
  *
  * The password of the key comes from COSIGN_PASSWORD, or from the terminal.
  * In a checkout of a tag, the registry and the URL are those of `make tag` by default.
- * Reproducible: a second build of the commit has the same files and digests, except for the signatures.
+ * Reproducible: a second build of the commit on the base image that provenance.json names has the same files and digests,
+ * except for the signatures.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

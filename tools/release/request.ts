@@ -11,7 +11,7 @@ export interface ReleaseRequest {
   readonly registry: string
   /** Output folder. */
   readonly folder: string
-  /** Replaces the base image of the Dockerfile, for example by its copy in another registry. */
+  /** Replaces the base image of the Dockerfile, for example by its copy in another registry, or by that of an earlier build. */
   readonly base?: string | undefined
   /** Private key of cosign. Without it, nothing is signed. */
   readonly key?: string | undefined

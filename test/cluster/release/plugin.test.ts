@@ -1,4 +1,4 @@
-/** Runs the plugin's executables of a release, which need no Node.js. Those for other systems are only identified. */
+/** Runs the plugin's executables of a release, which need no Node.js. Those for other systems are only identified: plugin.yml starts them. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,6 @@ import { createUser } from './user.ts'
 const TYPES: Readonly<Record<string, RegExp>> = {
   linux_amd64: /^ELF 64-bit LSB pie executable, x86-64/,
   linux_arm64: /^ELF 64-bit LSB pie executable, ARM aarch64/,
-  darwin_amd64: /^Mach-O 64-bit x86_64 executable/,
   darwin_arm64: /^Mach-O 64-bit arm64 executable/,
   windows_amd64: /^PE32\+ executable \(console\) x86-64/,
 }

@@ -48,7 +48,7 @@ interface Site {
   readonly port: number
   /** The port of the web server with the other files. */
   readonly filesPort: number
-  /** Copy of the base image in the registry. */
+  /** Copy of the base image in the registry, with its digest. */
   readonly base: string
 }
 
@@ -130,7 +130,7 @@ export class Published {
 
   /** Runs `make release` with the variables of these arguments (`NAME=value`). */
   async release(...variables: readonly string[]): Promise<void> {
-    const target = [`VERSION=${VERSION}`, `BASE=${this.site.base}`]
+    const target = [`VERSION=${VERSION}`, `BASE=${this.site.base.replace(/@.*/, '')}`]
     const argv = [...MAKE, 'release', ...target, 'KEY=cosign.key', ...variables]
     const options = { cwd: this.repository, env: KEY_PASSWORD }
     await step('make release', () => must(argv, options))

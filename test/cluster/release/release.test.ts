@@ -17,7 +17,7 @@ const json = (path: string) => JSON.parse(readFileSync(join(folder, path), 'utf8
 /** Reads a manifest from the registry. */
 async function registryManifest(repository: string, reference: string) {
   const accept = ['index', 'manifest'].map((kind) => `application/vnd.oci.image.${kind}.v1+json`)
-  const url = `http://${published.registry.host}/v2/team/${repository}/manifests/${reference}`
+  const url = `http://${published.registry.host}/v2/${repository}/manifests/${reference}`
   const response = await fetch(url, { headers: { accept: accept.join() } })
   assert.equal(response.status, 200, url)
   return {
@@ -37,7 +37,7 @@ before(async () => {
 after(() => published.stop())
 
 test('release: the image is a list for amd64 and arm64, and the manifests name it by digest', async () => {
-  const { digest, body } = await registryManifest('bellwether', VERSION)
+  const { digest, body } = await registryManifest('team/bellwether', VERSION)
   assert.deepEqual(
     body.manifests?.map((it) => it.platform.architecture),
     ['amd64', 'arm64'],
@@ -50,7 +50,7 @@ test('release: the image is a list for amd64 and arm64, and the manifests name i
 
 test('release: the registry has the chart under both names', async () => {
   for (const name of ['bellwether', 'metallb']) {
-    const { body } = await registryManifest(`charts/${name}`, VERSION)
+    const { body } = await registryManifest(`team/charts/${name}`, VERSION)
     assert.equal(body.config?.mediaType, 'application/vnd.cncf.helm.config.v1+json')
   }
 })
@@ -93,7 +93,22 @@ test('release: the SBOM names Node.js, npm packages and Debian packages of each 
   }
 })
 
-test('release: a second build, without cached layers, has the same checksums and digests', async () => {
-  await published.release('NO_CACHE=1')
+test('release: a second build on the recorded base image, without cached layers, has the same checksums and digests', async () => {
+  const recorded = /`(BASE=\S+)`/.exec(readFileSync(join(folder, 'release-notes.md'), 'utf8'))?.[1]
+  assert.equal(recorded, `BASE=${published.site.base}`)
+  const [name, sha256] = published.site.base.split('@sha256:')
+  const resolvedDependencies = [{ uri: `docker://${name}`, digest: { sha256 } }]
+  assert.partialDeepStrictEqual(json('provenance.json'), {
+    predicate: { buildDefinition: { resolvedDependencies } },
+  })
+  // The tag gets another image.
+  const { body } = await registryManifest('library/node', '26')
+  const moved = await fetch(`http://${published.registry.host}/v2/library/node/manifests/26`, {
+    method: 'PUT',
+    headers: { 'content-type': 'application/vnd.oci.image.index.v1+json' },
+    body: JSON.stringify({ ...body, manifests: body.manifests?.slice(1) }),
+  })
+  assert.equal(moved.status, 201)
+  await published.release('NO_CACHE=1', recorded)
   assert.equal(readFileSync(join(folder, 'SHA256SUMS'), 'utf8'), sums)
 })

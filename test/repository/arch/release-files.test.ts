@@ -60,12 +60,20 @@ test('release: the notes are the section of the version, or the unreleased chang
   assert.ok(changelogSection(read('CHANGELOG.md'), version).length > 100)
 })
 
-test('release: the notes begin with the installation, and name the version of cosign', () => {
+test('release: the notes begin with the installation, and name the version of cosign and the base image', () => {
   const request = parseRequest(['--version=1.2.3', '--registry=r.example.com'], 'out')
-  const image = { name: 'r.example.com/bellwether:1.2.3', digest: 'sha256:00', sboms: new Map() }
+  const image = {
+    name: 'r.example.com/bellwether:1.2.3',
+    digest: 'sha256:00',
+    base: 'node:26@sha256:11',
+    sboms: new Map(),
+  }
   const artifacts = { image, charts: [], signer: signer('cosign.key', {}) }
   const notes = releaseNotes('## [Unreleased]\n\n- new\n', request, artifacts)
-  assert.match(notes, /## Install[^]*## Verify[^]*cosign 3[^]*## Changes\n\n- new/)
+  assert.match(
+    notes,
+    /## Install[^]*## Verify[^]*cosign 3[^]*BASE=node:26@sha256:11[^]*## Changes\n\n- new/,
+  )
 })
 
 test('release: the provenance names commit, base image and builder', () => {
@@ -112,7 +120,7 @@ test('release: the manifest of krew names an archive for each platform', () => {
     spec: { version: string; platforms: { uri: string; sha256: string; bin: string }[] }
   }
   assert.equal(spec.version, 'v1.2.3')
-  assert.equal(spec.platforms.length, 6)
+  assert.equal(spec.platforms.length, 5)
   assert.deepEqual(spec.platforms.at(-1), {
     selector: { matchLabels: { os: 'windows', arch: 'arm64' } },
     uri: 'https://example.com/v1.2.3/kubectl-bellwether_windows_amd64.tar.gz',
@@ -136,6 +144,14 @@ test('release: workflow files call existing make targets, and actions pinned by 
     for (const name of called) assert.ok(targets.includes(name), `${file}: make ${name}`)
     for (const { uses } of steps) assert.match(uses ?? '@'.padEnd(41, '0'), /@[0-9a-f]{40}$/)
   }
+})
+
+test('release: a workflow starts the executable of each platform first', () => {
+  const started = read('.github/workflows/plugin.yml').match(/(?<=\{ platform: )\w+/g)
+  assert.deepEqual(new Set(started), new Set(PLATFORMS.map(({ os, arch }) => `${os}_${arch}`)))
+  assert.partialDeepStrictEqual(parse(read('.github/workflows/release.yml')), {
+    jobs: { plugin: { uses: './.github/workflows/plugin.yml' }, release: { needs: ['plugin'] } },
+  })
 })
 
 test('release: the weekly workflow tests the newest Kubernetes that the lab supports', () => {

@@ -11,7 +11,7 @@ import { ensureFiles } from '../../../../tools/host/packages.ts'
 import { must } from '../../../../tools/host/processes.ts'
 import { Running } from '../clients/running.ts'
 import { until } from '../timing/until.ts'
-import { baseOrStandIn } from '../../../../tools/image/base.ts'
+import { baseOrStandIn, readNodeVersion } from '../../../../tools/image/base.ts'
 
 export class Registry {
   /** `127.0.0.1:PORT`. */
@@ -57,18 +57,20 @@ export class Registry {
 }
 
 const FOREIGN: ImageArch = NATIVE === 'amd64' ? 'arm64' : 'amd64'
-/** Base image for the other architecture. It contains only Node.js: the build runs no command in it. */
-const FOREIGN_BASE = `${NODE_IMAGE}-${FOREIGN}`
 
-async function buildForeignBase(): Promise<void> {
+/** Returns a base image for the other architecture. It contains only Node.js: the build runs no command in it. */
+async function foreignBase(version: string): Promise<string> {
+  const image = `${NODE_IMAGE}-${FOREIGN}-${version}`
+  if (await exists(image)) return image
   const folder = mkdtempSync(join(tmpdir(), 'bellwether-base-'))
   try {
-    const name = `node-linux-${FOREIGN === 'amd64' ? 'x64' : FOREIGN}@26`
+    const name = `node-linux-${FOREIGN === 'amd64' ? 'x64' : FOREIGN}@${version}`
     const [tar = ''] = (await must(['npm', 'pack', '--silent', name], { cwd: folder })).split('\n')
     await must(['tar', '-xzf', tar, '--strip-components=2', 'package/bin/node'], { cwd: folder })
     const dockerfile = 'FROM scratch\nCOPY node /usr/local/bin/node\n'
     writeFileSync(join(folder, 'Dockerfile'), dockerfile)
-    await build(FOREIGN_BASE, folder, { arch: FOREIGN })
+    await build(image, folder, { arch: FOREIGN })
+    return image
   } finally {
     rmSync(folder, { recursive: true })
   }
@@ -78,7 +80,7 @@ async function buildForeignBase(): Promise<void> {
 export const pushBaseImage = ({ host }: Registry): Promise<string> =>
   locked('images', async () => {
     const native = await baseOrStandIn()
-    if (!(await exists(FOREIGN_BASE))) await buildForeignBase()
+    const foreign = await foreignBase(await readNodeVersion(native))
     const target = `${host}/library/node:26`
-    return `${target}@${await pushList([native, FOREIGN_BASE], target)}`
+    return `${target}@${await pushList([native, foreign], target)}`
   })
