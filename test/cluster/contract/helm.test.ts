@@ -324,13 +324,14 @@ async function adopt(): Promise<void> {
   const install = ['install', 'bellwether', CHART, '-n', 'metallb-system', IMAGE]
   await assert.rejects(installed(...install), /invalid ownership metadata/)
   const before = await generation()
-  assert.match(await installed(...install, '--take-ownership'), /create an IPAddressPool/)
+  const flags = ['--take-ownership', '--server-side=false']
+  assert.match(await installed(...install, ...flags), /create an IPAddressPool/)
   // No pod is restarted.
   assert.equal(await generation(), before)
 }
 
 let adoption: Promise<void> | undefined
-/** The remaining tests share one release. */
+/** The next tests share one release. */
 const ensureRelease = () => (adoption ??= adopt())
 
 test('helm: adopts an installation by kubectl only with --take-ownership', ensureRelease)
@@ -343,8 +344,7 @@ test('helm: refuses a second installation in another namespace', async () => {
   }
 })
 
-test('helm: an upgrade keeps the injected certificate authority', async () => {
-  await ensureRelease()
+async function assertUpgradeKeepsAuthority(): Promise<void> {
   const authority = readFileSync(api.certificate).toString('base64')
   const patch = JSON.stringify([
     { op: 'add', path: '/webhooks/0/clientConfig/caBundle', value: authority },
@@ -366,6 +366,11 @@ test('helm: an upgrade keeps the injected certificate authority', async () => {
   assert.equal(await api.kubectl('get', ...webhooks, '-o', ofServices), 'Ignore')
   const crdPath = 'jsonpath={.spec.conversion.webhook.clientConfig.caBundle}'
   assert.equal(await api.kubectl('get', ...crd, '-o', crdPath), authority)
+}
+
+test('helm: an upgrade keeps the injected certificate authority', async () => {
+  await ensureRelease()
+  await assertUpgradeKeepsAuthority()
 })
 
 test('helm: an uninstall keeps only the CRDs and their objects', async () => {
@@ -378,4 +383,22 @@ test('helm: an uninstall keeps only the CRDs and their objects', async () => {
   const kinds =
     'deploy,ds,svc,sa,cm,role,rolebinding,clusterrole,clusterrolebinding,validatingwebhookconfiguration'
   assert.equal(await api.kubectl('get', kinds, '-A', '-l', 'app=metallb', '-o', 'name'), '')
+})
+
+test('helm: with server-side apply, upgrades keep the authority, and change strategies and variables', async () => {
+  const release = ['bellwether', CHART, '-n', 'metallb-system', IMAGE]
+  await installed('install', ...release, '--take-ownership', '--server-side=true')
+  await assertUpgradeKeepsAuthority()
+  const get = (name: string, path: string) =>
+    api.kubectl('-n', 'metallb-system', 'get', name, '-o', `jsonpath={${path}}`)
+  const state = () =>
+    Promise.all([
+      get('deploy/controller', '.spec.strategy.type'),
+      get('ds/speaker', '..env[?(@.name=="METALLB_HOST")].value'),
+    ])
+  const variable = '--set=speaker.extraEnv[0].name=METALLB_HOST,speaker.extraEnv[0].value=127.0.0.1'
+  await installed('upgrade', ...release, '--values=examples/single-node-values.yaml', variable)
+  assert.deepEqual(await state(), ['Recreate', '127.0.0.1'])
+  await installed('rollback', 'bellwether', '1', '-n', 'metallb-system')
+  assert.deepEqual(await state(), ['RollingUpdate', ''])
 })

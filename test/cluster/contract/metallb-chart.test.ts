@@ -13,6 +13,7 @@ import { CHART, helmBinary } from '../../../tools/host/helm.ts'
 import { metallbWorkload } from '../../fakes/metallb-workloads.ts'
 import { RELEASE, writeMetallbChart } from '../../support/lab/metallb/chart.ts'
 import { must } from '../../../tools/host/processes.ts'
+import { until } from '../../support/lab/timing/until.ts'
 import { ApiServer } from './api-server.ts'
 
 const NAMESPACE = 'metallb-system'
@@ -315,9 +316,23 @@ test('metallb-chart: podMonitor omits only those roles of Prometheus that the us
     metadata: { ...metadata, annotations: { 'meta.helm.sh/release-name': RELEASE } },
     roleRef: { kind: 'Role', name: 'prometheus-k8s' },
   })
+  // Helm 4 looks up the kind and the owner of each object, also for a template.
+  const schema = { openAPIV3Schema: { type: 'object' } }
+  await api.apply({
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'podmonitors.monitoring.coreos.com' },
+    spec: {
+      group: 'monitoring.coreos.com',
+      scope: 'Namespaced',
+      names: { kind: 'PodMonitor', plural: 'podmonitors' },
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
+    },
+  })
+  await until('the kind', () => api.kubectl('get', 'podmonitors', '-o', 'json'))
   const values =
     'image.repository=a/b,prometheus.podMonitor.enabled=true,prometheus.serviceAccount=a,prometheus.namespace=b'
-  const flags = ['--dry-run=server', '--kube-version=1.34', '-s', 'templates/monitors.yaml']
+  const flags = ['--dry-run=server', '--take-ownership', '-s', 'templates/monitors.yaml']
   const text = await release('template', RELEASE, CHART, '--set', values, ...flags)
   assert.deepEqual(
     text.match(/(?<=^kind: ).*Role.*(?=\n(?:.*\n){1,4}  name: \S*prometheus-k8s)/gm),
