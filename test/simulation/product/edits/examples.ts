@@ -49,7 +49,11 @@ interface ServiceOptions {
 let serviceCount = 0
 
 /** Returns the Service and its EndpointSlices. Without `ips`, it waits for an IPv4 address. */
-function service(name: string, ips: readonly string[], options: ServiceOptions = {}): Example[] {
+export function service(
+  name: string,
+  ips: readonly string[],
+  options: ServiceOptions = {},
+): Example[] {
   const { namespace = 'red', annotations, spec, pods = NODES } = options
   const id = ++serviceCount
   const families = ips.length > 0 ? [...new Set(ips.map(familyOf))] : [4 as const]
@@ -104,11 +108,14 @@ export const SPARE_POOL = config(kinds.IP_ADDRESS_POOLS, 'spare', {
   addresses: ['10.0.0.128/28', 'fd00::400/124'],
 })
 
-export const EXAMPLES: readonly Example[] = [
+export const CLUSTER: readonly Example[] = [
   { resource: kinds.NAMESPACES, object: { metadata: { name: 'red', ...A } } },
   { resource: kinds.NAMESPACES, object: { metadata: { name: 'blue', ...B } } },
   ...NODES.map(node),
+]
 
+export const EXAMPLES: readonly Example[] = [
+  ...CLUSTER,
   config(
     kinds.IP_ADDRESS_POOLS,
     'main',

@@ -1,11 +1,13 @@
 /** Lists the fields that the programs read from the objects of users, by their zod schemas and the table of annotations. */
 import * as z from 'zod'
 import { GUARD, SHARING_GUARD, SWITCH } from '../../../../src/core/config/annotation-values.ts'
-import { ANNOTATION_ROWS } from '../../../../src/core/config/annotations.ts'
+import { ANNOTATION_ROWS, isOfOpenElb } from '../../../../src/core/config/annotations.ts'
 import { CUSTOM_RESOURCES } from '../../../../src/core/config/crd/custom-resources.ts'
 import { metadata } from '../../../../src/core/config/crd/schema.ts'
+import type { CustomResource } from '../../../../src/core/config/crd/schema.ts'
 import { sliceObject } from '../../../../src/core/config/endpoint-slice.ts'
 import { nodeObject, serviceObject } from '../../../../src/core/config/kubernetes-objects.ts'
+import { OPENELB_RESOURCES } from '../../../../src/core/openelb/crd/resources.ts'
 
 export type Schema = z.core.JSONSchema.JSONSchema
 export type Path = readonly (string | number)[]
@@ -19,10 +21,15 @@ export interface Field {
   readonly schema: Schema
 }
 
-const SCHEMAS: readonly (readonly [kind: string, z.ZodType])[] = [
-  ...CUSTOM_RESOURCES.flatMap(({ kind, spec }) =>
+type Schemas = readonly (readonly [kind: string, z.ZodType])[]
+
+const schemasOf = (resources: readonly CustomResource[]): Schemas =>
+  resources.flatMap(({ kind, spec }) =>
     spec ? [[kind, z.object({ metadata, spec })] as const] : [],
-  ),
+  )
+
+const SCHEMAS: Schemas = [
+  ...schemasOf(CUSTOM_RESOURCES),
   ['Service', serviceObject],
   ['EndpointSlice', sliceObject],
   ['Node', nodeObject],
@@ -31,10 +38,18 @@ const SCHEMAS: readonly (readonly [kind: string, z.ZodType])[] = [
   ['Namespace', z.object({ metadata })],
 ]
 
-export const listFields = (): Field[] => [...listSchemaFields(), ...listAnnotations()]
+export const listFields = (): Field[] => [
+  ...listSchemaFields(SCHEMAS),
+  ...listAnnotations().filter(({ name }) => !isOfOpenElb(name)),
+]
 
-const listSchemaFields = (): Field[] =>
-  SCHEMAS.flatMap(([kind, schema]) =>
+export const listOpenElbFields = (): Field[] => [
+  ...listSchemaFields(schemasOf(OPENELB_RESOURCES)),
+  ...listAnnotations().filter(({ name }) => isOfOpenElb(name)),
+]
+
+const listSchemaFields = (schemas: Schemas): Field[] =>
+  schemas.flatMap(([kind, schema]) =>
     walk(z.toJSONSchema(schema, { io: 'input' }), [])
       .filter(({ path }) => path.join('.') !== 'metadata.annotations')
       .map((it) => ({ ...it, kind, name: `${kind} ${it.path.join('.')}` })),

@@ -1,5 +1,10 @@
 /** Compares what clients and routers see after a mistake with what they saw before it. The owner of an address may be another. */
-import { ADDRESS_POOL, LOAD_BALANCER_IPS } from '../../../../src/core/config/annotations.ts'
+import {
+  ADDRESS_POOL,
+  EIP_ADDRESS,
+  EIP_NAME,
+  LOAD_BALANCER_IPS,
+} from '../../../../src/core/config/annotations.ts'
 import { keyOf } from '../../../../src/ports/cluster.ts'
 import type { KubeObject } from '../../../../src/ports/cluster.ts'
 import { addressesOf } from '../invariants/observation.ts'
@@ -8,7 +13,13 @@ import type { Behavior } from './behavior.ts'
 import { EXAMPLES } from './examples.ts'
 import type { Mistake } from './mistakes.ts'
 
-const REQUESTS: readonly unknown[] = [ADDRESS_POOL, LOAD_BALANCER_IPS, 'loadBalancerIP']
+const REQUESTS: readonly unknown[] = [
+  ADDRESS_POOL,
+  LOAD_BALANCER_IPS,
+  'loadBalancerIP',
+  EIP_NAME,
+  EIP_ADDRESS,
+]
 
 const VISIBLE = /^\w+ (route|session|peer|forwarding|buckets|searches|problem|not ready)\b/
 

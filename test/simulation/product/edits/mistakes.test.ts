@@ -1,9 +1,11 @@
 /** A mistake that is taken back leaves nothing. search.ts tries all mistakes; these are the ones that reach most of the product. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { listOpenElbFields } from './fields.ts'
 import { listMistakes } from './mistakes.ts'
 import type { Course, Interlude } from './mistakes.ts'
 import { takeBack } from './take-back.ts'
+import { isEditable } from './values.ts'
 
 const wait = (seconds: number): Interlude => ({ do: 'wait', ms: seconds * 1000 })
 
@@ -29,7 +31,11 @@ const SELECTION: Readonly<Record<string, Course>> = {
   'L2Advertisement bellwether.io/all-nodes of main: "true"': BRIEF,
   'L2Advertisement spec.interfaces of main: ["eth7"]': { ...BRIEF, cordoned: 'w1' },
   'BGPPeer spec.peerAddress of external: "fd00::254"': A_DAY,
+  'BGPPeer spec.peerASN': { ...BRIEF, hasStrictRouters: true },
+  'BGPPeer spec.dualStackAddressFamily': BRIEF,
   'delete Node w2': BRIEF,
+  'Eip spec.address of lan: "10.0.0.35': A_DAY,
+  'BgpConf spec.as ': { ...A_DAY, hasStrictRouters: true },
 }
 
 const mistakes = listMistakes()
@@ -41,3 +47,15 @@ for (const [name, course] of Object.entries(SELECTION)) {
     assert.deepEqual(await takeBack(mistake, course), [])
   })
 }
+
+test('sim/mistakes: each field of OpenELB has one', () => {
+  const fields = listOpenElbFields().filter(isEditable)
+  const untried = fields.filter(
+    ({ name }) => !mistakes.some((it) => it.name.startsWith(`${name} of `)),
+  )
+  assert.deepEqual(
+    untried.map(({ name }) => name),
+    [],
+    'give these a row in openelb-examples.ts',
+  )
+})

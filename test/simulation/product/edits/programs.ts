@@ -1,9 +1,13 @@
 /** One controller and a speaker on each node, without kubelets and clients: a fresh start takes little time. */
+// The controller loads these on request. That would take real time.
+import '../../../../src/controller/openelb/openelb.ts'
+import '../../../../src/controller/openelb/other-controller.ts'
 import type { BgpSocketEvents } from '../../../../src/adapters/sockets/bgp-socket.ts'
+import { needsReconnect } from '../../../../src/core/bgp/peer-settings.ts'
 import type { PeerSettings } from '../../../../src/core/bgp/peer-settings.ts'
 import { CandidateIndex } from '../../../../src/core/election/choice/candidate-index.ts'
 import { logTo } from '../../../../src/ports/log.ts'
-import { NAMESPACES, PODS } from '../../../../src/ports/resources.ts'
+import { EIPS, NAMESPACES, PODS } from '../../../../src/ports/resources.ts'
 import type { SpeakerRoutes } from '../../../../src/speaker/diagnostics/routes.ts'
 import { CandidateDecoder } from '../../../../src/speaker/messages/candidate-delta.ts'
 import type { SimulatedClock } from '../../../bench/simulated-clock.ts'
@@ -38,7 +42,7 @@ export interface WatchedSpeaker {
   readonly candidates: CandidateIndex
   readonly bgp: {
     peers: readonly PeerSettings[]
-    /** The open connections, each to a router that accepts any settings. */
+    /** The open connections. */
     readonly routers: Map<BgpPeer, PeerSettings>
   }
 }
@@ -52,6 +56,9 @@ export class Programs {
   readonly #segment: Segment
   readonly #nodes: Node[] = []
   #controller: Process | undefined
+  #servesOpenElb = false
+  /** Undefined: the routers accept any settings. */
+  #accepted: readonly PeerSettings[] | undefined
 
   constructor(clock: SimulatedClock) {
     this.clock = clock
@@ -63,6 +70,7 @@ export class Programs {
   }
 
   async create(examples: readonly Example[]): Promise<void> {
+    this.#servesOpenElb = examples.some(({ resource }) => resource === EIPS)
     await this.cluster.create(NAMESPACES, { metadata: { name: NAMESPACE } })
     for (const { resource, object } of examples) await this.cluster.create(resource, object)
     for (const { name, address } of this.#nodes) {
@@ -88,10 +96,20 @@ export class Programs {
     this.speakers = this.#nodes.map((node) => this.#startSpeaker(node))
   }
 
+  /** From now on, the routers accept only sessions like the present ones. */
+  refuseOtherSessions(): void {
+    this.#accepted = this.speakers.flatMap(({ bgp }) => bgp.peers)
+  }
+
   replaceController(): void {
     this.#controller?.kill()
     const { process: clock, api, log } = this.#spawn()
-    const options = { leaderElect: false, secretName: '', deployment: '' }
+    const options = {
+      leaderElect: false,
+      secretName: '',
+      deployment: '',
+      openelb: this.#servesOpenElb,
+    }
     startController({ cluster: api.cluster, clock, log }, { ...api, options })
     this.#controller = clock
   }
@@ -126,7 +144,7 @@ export class Programs {
       sockets: openGossipSockets(this.#segment, this.#nodes, node, process.gossipThread),
       random: this.#random,
       bgpRandom: this.#random,
-      router: { connect: (...values) => connectToRouter(bgp.routers, ...values) },
+      router: { connect: (...values) => connectToRouter(bgp.routers, this.#accepted, ...values) },
       installation: INSTALLATION,
       onOwnership: () => undefined,
       onMessage(message) {
@@ -156,6 +174,7 @@ export class Programs {
 
 function connectToRouter(
   routers: Map<BgpPeer, PeerSettings>,
+  accepted: readonly PeerSettings[] | undefined,
   node: Node,
   process: Process,
   events: BgpSocketEvents,
@@ -168,7 +187,12 @@ function connectToRouter(
   const later = (work: () => void) => process.deliver(1, () => routers.has(router) && work())
   const [own4, own6] = node.addresses.map(ip)
   const nextHops = { 4: own4, 6: own6 }
-  later(() => events.connected(nextHops))
+  const refuse = () => {
+    routers.delete(router)
+    events.connectFailed('ECONNREFUSED')
+  }
+  const isRefused = accepted?.every((it) => needsReconnect(it, settings))
+  later(isRefused ? refuse : () => events.connected(nextHops))
   return {
     nextHops: () => nextHops,
     send(bytes: Uint8Array) {

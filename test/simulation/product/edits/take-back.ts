@@ -2,7 +2,7 @@
 import * as kinds from '../../../../src/ports/resources.ts'
 import { withSimulatedTime } from '../world/time.ts'
 import { SETTLE_MS, describeDifferences, readBehavior, settle } from './behavior.ts'
-import { EXAMPLES, NODES, SPARE_POOL } from './examples.ts'
+import { NODES, SPARE_POOL } from './examples.ts'
 import { findLeftovers, findStrayAnswers } from './leftovers.ts'
 import type { Course, Interlude, Mistake } from './mistakes.ts'
 import { Programs } from './programs.ts'
@@ -13,7 +13,7 @@ const REBOOT_MS = 20_000
 
 export const takeBack = (
   mistake: Mistake,
-  { cordoned, hasSparePool, interludes }: Course,
+  { cordoned, hasSparePool, hasStrictRouters, interludes }: Course,
 ): Promise<string[]> =>
   withSimulatedTime(async (clock) => {
     const programs = new Programs(clock)
@@ -22,9 +22,10 @@ export const takeBack = (
       if (cordoned)
         await cluster.patch(kinds.NODES, { name: cordoned }, { spec: { unschedulable } })
     }
-    await programs.create(hasSparePool ? [...EXAMPLES, SPARE_POOL] : EXAMPLES)
+    await programs.create(hasSparePool ? [...mistake.examples, SPARE_POOL] : mistake.examples)
     programs.startFresh()
     const before = await settle(programs)
+    if (hasStrictRouters) programs.refuseOtherSessions()
     await cordon(true)
     if (cordoned) await clock.advance(SETTLE_MS)
 

@@ -122,13 +122,18 @@ const LEFT_OUT: readonly (readonly [RegExp, reason: string])[] = [
   [/ metadata\.(name|namespace|creationTimestamp)$/, 'the API server refuses a change'],
   [/^Service spec\.(loadBalancerClass|clusterIP)$|^EndpointSlice addressType$/, 'the same'],
   [/^(Service(L2|BGP)Status|ConfigurationState|Event) /, 'only the programs write these objects'],
-  [/^(\w+Advertisement|BGPPeer|BFDProfile|Community) metadata\.labels$/, 'no selector reads them'],
+  [
+    /^(\w+Advertisement|BGPPeer|BFDProfile|Community|BgpConf) metadata\.labels$/,
+    'no selector reads them',
+  ],
   [/^BGPPeer spec\.interface$/, 'it is valid only together with an edit of peerAddress'],
-  [/\.kubesphere\.io\//, 'the controller runs without --openelb'],
+  [/^BgpConf spec\.gracefulRestart\./, 'that of the BgpPeer counts'],
   [/ bellwether\.io\/dead-nodes$/, 'the programs run without --dead-nodes'],
 ]
 
-export const isEditable = ({ name }: Field): boolean => !LEFT_OUT.some(([it]) => it.test(name))
+/** The schemas of OpenELB have many fields only so that its objects stay valid. */
+export const isEditable = ({ name, schema }: Field): boolean =>
+  !schema.description?.startsWith('Ignored') && !LEFT_OUT.some(([it]) => it.test(name))
 
 /** Their edits change nothing that behavior.ts reads. A fresh start must agree with that. */
 const WITHOUT_EFFECT: readonly (readonly [RegExp, reason: string])[] = [
