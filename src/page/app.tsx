@@ -4,6 +4,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { countOf } from '../core/format-list.ts'
 import { BgpSessions } from './bgp-sessions.tsx'
 import { FailoverHistory } from './failover-history.tsx'
+import { useKeptFocus } from './keep-focus.ts'
 import { countServices, describeFailovers, toRows } from './model.ts'
 import { NodeFailures } from './node-failures.tsx'
 import { findNotice } from './notice.ts'
@@ -23,6 +24,7 @@ function App() {
   const [announcement, setAnnouncement] = useState('')
   const searchInput = useRef<HTMLInputElement>(null)
   const [openService, closeService] = useOpenService()
+  useKeptFocus()
 
   useEffect(() => {
     subscribe((next) => {
@@ -52,7 +54,12 @@ function App() {
   const notice = findNotice(live)
   return (
     <>
-      <a class="skip" href="#services">
+      {/* With `#services` in the URL, the browser would drop the focus on each return from a path. */}
+      <a
+        class="skip"
+        href="#services"
+        onClick={(event) => (event.preventDefault(), showInTable(query))}
+      >
         Skip to the Services
       </a>
       <header>

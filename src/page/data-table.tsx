@@ -1,4 +1,4 @@
-/** Section with a table. Scrolls sideways on narrow screens, and shows the first rows only. */
+/** Section with a table. On a phone, each row is a list of its values. Shows the first rows only. */
 import type { ComponentChild } from 'preact'
 import { useState } from 'preact/hooks'
 
@@ -16,29 +16,31 @@ export function DataTable({ id, title, columns, rows }: Props) {
   const [count, setCount] = useState(INITIAL_COUNT)
   return (
     <section id={id} aria-labelledby={`${id}-title`}>
-      <h2 id={`${id}-title`}>{title}</h2>
-      <div class="sideways" role="region" aria-label={`${title}, scrollable`} tabIndex={0}>
-        <table>
-          <thead>
-            <tr>
-              {columns.map((name) => (
-                <th key={name} scope="col">
-                  {name}
-                </th>
+      <h2 id={`${id}-title`} tabIndex={-1}>
+        {title}
+      </h2>
+      <table class="data" aria-labelledby={`${id}-title`}>
+        <thead>
+          <tr>
+            {columns.map((name) => (
+              <th key={name} scope="col">
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, count).map((cells, i) => (
+            <tr key={i}>
+              {cells.map((cell, column) => (
+                <td key={column} data-label={columns[column]}>
+                  {cell}
+                </td>
               ))}
             </tr>
-          </thead>
-          <tbody>
-            {rows.slice(0, count).map((cells, i) => (
-              <tr key={i}>
-                {cells.map((cell, column) => (
-                  <td key={column}>{cell}</td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+          ))}
+        </tbody>
+      </table>
       {rows.length > count && (
         <button type="button" onClick={() => setCount(count + MORE_COUNT)}>
           Show more ({rows.length - count})

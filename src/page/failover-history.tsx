@@ -16,7 +16,9 @@ export function FailoverHistory({ failovers }: Pick<DashboardReport, 'failovers'
   const incidents = useMemo(() => groupFailovers(Object.values(failovers)), [failovers])
   return (
     <section id="failovers" aria-labelledby="failovers-title">
-      <h2 id="failovers-title">Failover history</h2>
+      <h2 id="failovers-title" tabIndex={-1}>
+        Failover history
+      </h2>
       {incidents.length === 0 && <p class="sub">No failovers since the controller started.</p>}
       <ol>
         {incidents.slice(0, count).map((incident) => (

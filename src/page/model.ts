@@ -20,9 +20,10 @@ export const toRows = ({ services }: DashboardReport): Row[] =>
   services.map(toRow).sort((a, b) => compareText(a.sortKey, b.sortKey))
 
 function toRow(service: ServiceRow): Row {
-  const { key, addresses, pool = '', owner, bgp, severity } = service
+  const { key, addresses, requested = [], pool = '', owner, bgp, severity } = service
   const place = `node:${owner?.node ?? bgp ?? 'none'} pool:${pool}`
-  const searchText = `${addresses.join(' ')} ${key} ${place} ${listFeatures(service).join(' ')} `
+  const ips = [...(addresses.length > 0 ? addresses : ['pending']), ...requested]
+  const searchText = `${ips.join(' ')} ${key} ${place} ${listFeatures(service).join(' ')} `
   // Equal length of all numbers puts `web-2` before `web-10`.
   const name = key.replace(/[0-9]+/g, (digits) => digits.padStart(5, '0'))
   const rank = severity === 'error' ? 0 : severity === 'warning' ? 1 : 2
@@ -37,6 +38,10 @@ export const listFeatures = ({ allNodes, egress, addressCount }: ServiceRow): st
 
 /** Faster than `compare`, which matters for thousands of rows. */
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
+
+/** Returns `10.0.0.1, fd00::1`, or `pending, requests 10.0.0.1`. */
+export const formatAddresses = ({ addresses, requested }: ServiceRow): string =>
+  `${addresses.join(', ') || 'pending'}${requested ? `, requests ${requested.join(', ')}` : ''}`
 
 /** Returns the nodes that announce the Service. */
 export const formatPlace = ({ owner, bgp }: ServiceRow): string =>

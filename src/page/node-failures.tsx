@@ -3,17 +3,17 @@ import type { DashboardReport } from '../report/dashboard/dashboard-report.ts'
 import { DataTable } from './data-table.tsx'
 import { TimeAgo } from './time-ago.tsx'
 
-const COLUMNS = ['Node', 'Failed', 'Returned', 'Endpoints on the node', 'Left ready']
+const COLUMNS = ['Node', 'Failed', 'Returned', 'Endpoints', 'Left ready']
 
 export function NodeFailures({ failures }: { readonly failures: DashboardReport['nodeFailures'] }) {
   const rows = failures.map(
     ({ node, at, returnedAt, isBack, falseAlarm, endpoints, leftReady }) => [
       node,
       <TimeAgo at={at} />,
-      <>
-        {isBack ? 'yes' : <TimeAgo at={returnedAt} />}
+      <span>
+        {isBack ? 'yes' : returnedAt === undefined ? 'no' : <TimeAgo at={returnedAt} />}
         {falseAlarm && ' (false alarm)'}
-      </>,
+      </span>,
       endpoints,
       leftReady,
     ],

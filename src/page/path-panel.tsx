@@ -2,6 +2,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ServicePath } from '../report/dashboard/dashboard-report.ts'
 import { CopyButton } from './copy-button.tsx'
+import { DataAge } from './data-age.tsx'
 import { Modal } from './modal.tsx'
 import type { Row } from './model.ts'
 import type { Notice } from './notice.ts'
@@ -44,7 +45,10 @@ export function PathPanel({ service, rows, eventCount, notice, onClose }: Props)
         </div>
         {isStale && (
           <p class="verdict warning" role="status">
-            <StatusMark status="warning" /> <span>{warning}.</span>
+            <StatusMark status="warning" />{' '}
+            <span>
+              {warning}. <DataAge notice={notice} />
+            </span>
           </p>
         )}
         {!row && (
@@ -53,6 +57,7 @@ export function PathPanel({ service, rows, eventCount, notice, onClose }: Props)
             <span>Bellwether serves no Service of this name. It may have been deleted.</span>
           </p>
         )}
+        {row && !path && !isStale && <p class="sub">Loading the checks…</p>}
         {row && path && (
           <>
             <Verdict checks={path.checks} isStale={isStale} />

@@ -20,7 +20,9 @@ export function Pools({ pools, rows, showInTable }: Props) {
   const byPool = useMemo(() => Map.groupBy(rows, ({ pool }) => pool ?? ''), [rows])
   return (
     <section id="pools" aria-labelledby="pools-title">
-      <h2 id="pools-title">Pools</h2>
+      <h2 id="pools-title" tabIndex={-1}>
+        Pools
+      </h2>
       {pools.length === 0 && <p class="sub">There is no IPAddressPool yet.</p>}
       <div class="pools">
         {pools

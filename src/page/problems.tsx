@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import { countOf, formatList } from '../core/format-list.ts'
 import type { DashboardReport } from '../report/dashboard/dashboard-report.ts'
+import { DataAge } from './data-age.tsx'
 import { hasFailed } from './model.ts'
 import type { Notice } from './notice.ts'
 import { linkTo } from './route.ts'
@@ -29,11 +30,16 @@ export function Problems({ report, notice }: Props) {
   const unread = Map.groupBy(Object.keys(unavailable), (name) => unavailable[name])
   return (
     <section id="problems" aria-labelledby="problems-title" class={status}>
-      <h2 id="problems-title" aria-live="polite">
+      <h2 id="problems-title" aria-live="polite" tabIndex={-1}>
         <StatusMark status={status} />
         {title}
       </h2>
-      {notice?.hint && <p class="sub">{notice.hint}</p>}
+      {notice && (notice.hint ?? notice.currentAt) && (
+        <p class="sub">
+          <DataAge notice={notice} />
+          {notice.hint}
+        </p>
+      )}
       {[...unread].map(([reason, names]) => (
         <p key={reason} class="sub">
           {names.join(', ')}: {reason}

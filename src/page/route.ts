@@ -31,8 +31,9 @@ export function useOpenService(): readonly [string | undefined, () => void] {
       setKey(readKey())
     }
     update()
-    addEventListener('hashchange', update)
-    return () => removeEventListener('hashchange', update)
+    // `hashchange` comes later, and can skip an entry.
+    addEventListener('popstate', update)
+    return () => removeEventListener('popstate', update)
   }, [])
   const close = () => {
     const { depth } = (history.state ?? {}) as Partial<Entry>
@@ -40,7 +41,7 @@ export function useOpenService(): readonly [string | undefined, () => void] {
     if (depth) return history.go(-depth)
     // An empty hash would scroll to the top.
     history.replaceState(null, '', location.pathname + location.search)
-    dispatchEvent(new HashChangeEvent('hashchange'))
+    dispatchEvent(new PopStateEvent('popstate'))
   }
   return [key, close]
 }

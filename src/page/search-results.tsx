@@ -1,5 +1,5 @@
 /** First results of the search, directly below its field. */
-import { formatPlace } from './model.ts'
+import { formatAddresses, formatPlace } from './model.ts'
 import type { Row } from './model.ts'
 import { linkTo } from './route.ts'
 
@@ -14,7 +14,7 @@ export function SearchResults({ found }: { readonly found: readonly Row[] }) {
         {found.slice(0, MAX_RESULTS).map((row) => (
           <li key={row.id}>
             <a href={linkTo(row.key)}>
-              <b>{row.key}</b> <span class="address">{row.addresses.join(', ')}</span>{' '}
+              <b>{row.key}</b> <span class="address">{formatAddresses(row)}</span>{' '}
               <span>{formatPlace(row)}</span>
             </a>
           </li>

@@ -2,21 +2,29 @@
 import type { Row } from './model.ts'
 
 /**
- * Returns the rows that match all words of the query, those with exactly such a name first.
+ * Returns the rows that match all words of the query, those with exactly such a name or address first.
  * A complete address matches only itself: 172.18.0.10 does not find 172.18.0.101.
  */
 export function search(all: readonly Row[], query: string): readonly Row[] {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean)
+  const words = query.toLowerCase().split(/\s+/).map(unquote).filter(Boolean)
   if (words.length === 0) return all
   const filters = words.map((word) => toFilter(all, word))
   const found = all.filter((row) => filters.every((matches) => matches(row)))
-  const isNamed = ({ key }: Row) => words.some((word) => `/${key}`.endsWith(`/${word}`))
+  const ips = words.map(readAddress)
+  const isNamed = ({ key, addresses }: Row) =>
+    words.some((word) => `/${key}`.endsWith(`/${word}`)) || addresses.some((it) => ips.includes(it))
   return [...found.filter(isNamed), ...found.filter((row) => !isNamed(row))]
 }
 
+/** Removes what surrounds a word in an event, in JSON or in a chat. */
+const unquote = (word: string): string =>
+  word.replace(/^[[(<]*["'`“‘]|^[(<]+/, '').replace(/["'`”’)>][\])>.,;:]*$|[,;]$/, '')
+
 function toFilter(all: readonly Row[], word: string): (row: Row) => boolean {
   const address = readAddress(word)
-  if (address !== undefined) return ({ addresses }) => addresses.includes(address)
+  if (address !== undefined)
+    return ({ addresses, requested = [] }) =>
+      addresses.includes(address) || requested.includes(address)
   // `node:w1` does not find w10, if there is a node w1.
   const isName =
     /^(?:node|pool):./.test(word) && all.some((it) => it.searchText.includes(`${word} `))
@@ -24,9 +32,9 @@ function toFilter(all: readonly Row[], word: string): (row: Row) => boolean {
   return ({ searchText }) => searchText.includes(part)
 }
 
-/** Returns the canonical text of a complete address. It can have a port or a prefix length, or be in a URL. */
+/** Returns the canonical text of a complete address. It can have a port or a prefix length, be in a URL, or end a sentence. */
 function readAddress(word: string): string | undefined {
-  const host = word.replace(/^\w+:\/\//, '').replace(/[/?#,].*/, '')
+  const host = word.replace(/^\w+:\/\//, '').replace(/[/?#,].*|\.$/, '')
   const ipv4 = /^(\d+\.\d+\.\d+\.\d+)(?::\d*)?$/.exec(host)?.[1]
   if (ipv4 !== undefined) return ipv4
   const ipv6 = /^\[(.*)\](?::\d*)?$/.exec(host)?.[1] ?? host

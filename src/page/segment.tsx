@@ -32,7 +32,9 @@ export function Segment({ speakers, rows, found, showInTable }: Props) {
   useMoveAnimation(list, cards)
   return (
     <section id="segment" aria-labelledby="segment-title">
-      <h2 id="segment-title">Nodes</h2>
+      <h2 id="segment-title" tabIndex={-1}>
+        Nodes
+      </h2>
       <p class="sub">
         {countOf(speakers.length, 'node')},{' '}
         {countServices(rows.filter(({ owner, bgp }) => owner || bgp))} of{' '}

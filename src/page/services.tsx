@@ -101,6 +101,11 @@ const ServiceRows = ({ rows }: { readonly rows: readonly Row[] }) => (
               {address}
             </div>
           ))}
+          {row.requested?.map((address) => (
+            <div key={address} class="soft">
+              requests <span class="address">{address}</span>
+            </div>
+          ))}
         </td>
         <td class="place">{formatPlace(row)}</td>
         <td class="soft pool-name">{row.pool}</td>

@@ -23,14 +23,15 @@ export interface FreshnessOptions {
   readonly stores: readonly Pick<Store, 'resource' | 'synced' | 'isFailing'>[]
 }
 
-/** Calls `onChange` with the reason why the objects are old, or undefined. Ends with `signal`. */
+/** Calls `onChange` with the reason why the objects are old, or undefined, and with their age. Ends with `signal`. */
 export async function monitorFreshness(
   { cluster, clock, namespace, stores }: FreshnessOptions,
-  onChange: (outdated: string | undefined) => void,
+  onChange: (outdated: string | undefined, ageMs: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
   let outdated: string | undefined
   let failingChecks = 0
+  let currentAt = clock.now()
   while (!signal.aborted) {
     const answer = cluster.get(NAMESPACES, { name: namespace }).then(
       () => true,
@@ -39,6 +40,7 @@ export async function monitorFreshness(
     const isAnswered = await withTimeout(clock, CHECK_MS, answer)
     const failing = stores.filter(({ synced, isFailing }) => synced && isFailing)
     failingChecks = failing.length > 0 ? failingChecks + 1 : 0
+    if (isAnswered && failingChecks === 0) currentAt = clock.now()
     const before = outdated
     outdated = undefined
     if (!isAnswered) outdated = 'the controller has lost the API server'
@@ -47,7 +49,7 @@ export async function monitorFreshness(
       const kinds = new Set(failing.map(({ resource }) => resource.plural))
       outdated = `the controller cannot watch ${formatList([...kinds], 3)}`
     }
-    if (outdated !== before) onChange(outdated)
+    if (outdated !== before) onChange(outdated, clock.now() - currentAt)
     await delay(clock, CHECK_MS, signal)
   }
 }

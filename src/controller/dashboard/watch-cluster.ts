@@ -42,8 +42,9 @@ export function watchCluster(
       cluster.watch(resource, { ...options, store: identityOf }, apply, signal),
     ] as const
   })
-  const setOutdated = (reason: string | undefined) => {
-    model.outdated = reason
+  const setOutdated = (reason: string | undefined, ageMs: number) => {
+    model.outdated =
+      reason === undefined ? undefined : { reason, currentAt: Math.round(Date.now() - ageMs) }
     onChange()
   }
   const monitored = { cluster, clock, namespace, stores: stores.map(([, store]) => store) }

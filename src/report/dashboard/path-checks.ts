@@ -63,13 +63,16 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
 
 const OTHER_CHECK: Rule = { step: 'nodes', text: 'see kubectl bellwether explain' }
 
+/** The page shows the age of each owner itself, and keeps it up to date. */
+const withoutAges = (text: string): string => text.replace(/, for \d\w*/g, '')
+
 export function toPathChecks(index: SnapshotIndex, checks: readonly CheckResult[]): PathCheck[] {
   const problems = new Set<CheckResult>(listProblems(checks))
   const hide = hideOtherServices(index)
   return checks.map((check) => {
     const { name, status, fix } = check
     const details = detailsToShow(check)
-    const text = withSymptom(check.text, check.symptom)
+    const text = withSymptom(name === 'owner' ? withoutAges(check.text) : check.text, check.symptom)
     const rule = RULES.get(name) ?? OTHER_CHECK
     return {
       step: rule.step,

@@ -71,11 +71,15 @@ test('page: it says that its data is old while the controller has lost the API s
     await page.getByText(GREEN).nth(1).waitFor()
     const repaired = Promise.withResolvers<void>()
     cluster.gate = repaired.promise
+    const lostAt = Date.now()
     const notice = 'This page shows old data: the controller has lost the API server'
     const check = async () => {
       await page.getByRole('dialog').getByText(notice).waitFor()
       await title(page, notice).waitFor()
       assert.equal(await page.getByText(GREEN).count(), 0)
+      // The controller has waited for an answer meanwhile, and sent heartbeats.
+      const currentAt = await page.locator('#problems .sub time').getAttribute('datetime')
+      assert.ok(Date.parse(currentAt ?? '') <= lostAt + 1000, `${currentAt}`)
       assert.equal(await page.locator('.connection').innerText(), 'old data')
     }
     await check()

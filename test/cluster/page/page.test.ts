@@ -303,11 +303,14 @@ test('page: a phone needs no horizontal scrolling, and there is no accessibility
       '[document.documentElement.scrollWidth, document.documentElement.clientWidth]',
     )
     assert.equal(scroll, client)
-    const heads = await page.evaluate<number[]>(
-      "[...document.querySelectorAll('#node-failures th')].map((it) => it.offsetHeight)",
-    )
-    assert.ok(Math.max(...heads) < 45, `a head has several lines: ${heads.join()}`)
+    assert.deepEqual(await findCutTexts(page), [])
     assert.deepEqual(await findAccessibilityViolations(page), [])
+    await page.locator('#services').getByRole('link', { name: 'api' }).click()
+    await page.locator('#path .steps').waitFor()
+    const small = await page.evaluate(
+      "[...document.querySelectorAll('button')].filter((it) => it.offsetHeight < 44).map((it) => it.textContent)",
+    )
+    assert.deepEqual(small, [], 'buttons are large enough for a finger')
   })
 })
 

@@ -21,6 +21,7 @@ test('path: a click shows addresses, nodes with their shares, pods, and the chec
   // The controller computes the ages in the checks.
   t.mock.method(Date, 'now', () => SCREENSHOT_TIME)
   await withPage(shopSegment, { width: 1440, height: 790 }, async (page) => {
+    await page.clock.setFixedTime(SCREENSHOT_TIME)
     await link(page, 'storefront').click()
     await step(page, 'pods').waitFor()
     await saveScreenshot(page, 'path', false)
@@ -44,6 +45,8 @@ test('path: a click shows addresses, nodes with their shares, pods, and the chec
     for (const [name, check] of Object.entries(checks)) {
       assert.equal(await step(page, name).locator(`.ok[data-check=${check}]`).count(), 1, check)
     }
+    const ages = (await step(page, 'nodes').innerText()).match(/\d+ ?h/g)
+    assert.deepEqual(ages, ['3 h'], 'the owner has one age')
     assert.deepEqual(await findAccessibilityViolations(page), [])
     await open(page, 'infra/dns')
     await step(page, 'nodes')

@@ -17,12 +17,16 @@ process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
 export async function startDashboard(fill: (objects: SegmentObjects) => Promise<void>, atPort = 0) {
   const objects = new SegmentObjects(new FakeCluster())
   await fill(objects)
+  return { objects, ...(await serveCluster(objects.cluster, atPort)) }
+}
+
+export async function serveCluster(cluster: FakeCluster, atPort = 0) {
   const stop = new AbortController()
   const log = new MemoryLog()
   const port = await serveDashboard(
-    { cluster: objects.cluster, clock: systemClock, log },
+    { cluster, clock: systemClock, log },
     { namespace: NAMESPACE, loadBalancerClass: undefined, port: atPort, folder },
     stop.signal,
   )
-  return { objects, url: `http://127.0.0.1:${port}/`, port, stop: () => stop.abort() }
+  return { url: `http://127.0.0.1:${port}/`, port, stop: () => stop.abort() }
 }

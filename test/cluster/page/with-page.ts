@@ -72,7 +72,7 @@ export async function findAccessibilityViolations(page: Page): Promise<string[]>
 /** Returns the texts that reach beyond one of the elements around them, or beyond the window. */
 export const findCutTexts = (page: Page): Promise<string[]> =>
   page.evaluate<string[]>(`
-    [...document.querySelectorAll('.address, .service, h2, h3, .checks li')].filter((element) => {
+    [...document.querySelectorAll('.address, .service, h2, h3, .checks li, td')].filter((element) => {
       const range = document.createRange()
       range.selectNodeContents(element)
       const { left, right, width } = range.getBoundingClientRect()
