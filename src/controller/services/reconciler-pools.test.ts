@@ -219,7 +219,10 @@ test('reconciler: forgets the previous address of a Service that is no LoadBalan
     for (const ms of [0, 6000]) await it.clock.advance(ms)
     const annotation = async () =>
       (await it.serviceObject('s'))?.metadata.annotations?.['bellwether.io/previous-addresses']
-    assert.equal(await annotation(), '{"service":"d/s","addresses":["10.0.0.0"],"request":""}')
+    assert.equal(
+      await annotation(),
+      '{"service":"d/s","addresses":["10.0.0.0"],"request":"","pools":["p"]}',
+    )
     const spec = { type: 'ClusterIP' }
     const metadata = removesAnnotations ? { annotations: null } : {}
     await it.cluster.patch(SERVICES, { namespace: 'd', name: 's' }, { metadata, spec })

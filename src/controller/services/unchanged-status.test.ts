@@ -79,7 +79,8 @@ test('unchanged: Services of a pool that stays deleted lose their addresses', as
   await it.clock.advance(60_000)
   await it.waitUntilIdle()
   assert.deepEqual((await it.serviceObject('s'))?.metadata.annotations, {
-    'bellwether.io/previous-addresses': '{"service":"d/s","addresses":["10.0.0.0"],"request":""}',
+    'bellwether.io/previous-addresses':
+      '{"service":"d/s","addresses":["10.0.0.0"],"request":"","pools":["p"]}',
   })
 })
 

@@ -131,7 +131,8 @@ export function decide(allocator: ReadonlyAllocator, service: Service, now: numb
   const isOpen = hasAsked && !hasWhatItAsks(allocator, service, draft)
   const lost = hasAsked ? [] : listLost(outcome)
   const next = nextRecord(known, { before: outcome.before, after: ips, lost, now })
-  const pools = allocator.pools.poolsOf(ips)?.map(({ name }) => name) ?? known.pools
+  const present = ips.length > 0 ? allocator.pools.poolsOf(ips) : undefined
+  const pools = present?.map(({ name }) => name) ?? known.pools
   const record =
     service.type === 'LoadBalancer'
       ? withOrigin(next, pools, isOpen ? known.request : (request ?? known.request))

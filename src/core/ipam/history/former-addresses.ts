@@ -34,7 +34,7 @@ export interface AddressRecord {
   readonly until?: number | undefined
   /** The most recent first. */
   readonly former: readonly Ip[]
-  /** Pools of the addresses that it has. */
+  /** Pools of the addresses that it has, or had last. */
   readonly pools: readonly string[]
 }
 
