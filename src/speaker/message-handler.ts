@@ -2,6 +2,7 @@
 import { runInSlices } from '../adapters/process/slices.ts'
 import type { Steps } from '../core/steps.ts'
 import { SpeakerMetrics } from './diagnostics/metrics.ts'
+import { countTakeovers } from './diagnostics/takeover-counter.ts'
 import type {
   AddressOwners,
   CurrentOwner,
@@ -30,6 +31,7 @@ export class MessageHandler {
   joined = false
   readonly #deps: SpeakerDeps
   readonly #context: Context
+  #isAlone = false
 
   constructor(deps: SpeakerDeps, context: Context) {
     this.#deps = deps
@@ -53,13 +55,16 @@ export class MessageHandler {
         return void changes.emit('relist')
       case 'members':
         log.debug('members', { members: message.members.map(toLogged) })
+        this.#isAlone = message.members.length === 1
         return void changes.emit('members', message.members)
       case 'speakerMacs':
         return void changes.emit('speakerMacs', message.macs)
       case 'owners':
         return runInSlices(clock, this.#applyOwners(message.changes))
       case 'takeovers':
-        return this.metrics.recordTakeovers(message.takeovers)
+        return countTakeovers(this.#deps, message.takeovers, this.#isAlone, (counted) =>
+          this.metrics.recordTakeovers(counted),
+        )
       case 'faults':
         return void changes.emit('gossipFaults', message.faults)
       case 'hasQuorum':

@@ -131,5 +131,5 @@ test('election/takeover: a node that was cut off reports no outage of the others
   update('me', 'owned', 500)
   // Its link is back.
   tracker.onAnnounced([IP], 80_000)
-  assert.deepEqual(tracker.takeCompleted(), [{ cause: 'unknown', since: SINCE }])
+  assert.deepEqual(tracker.takeCompleted(), [{ cause: 'unknown', wasCutOff: true, since: SINCE }])
 })

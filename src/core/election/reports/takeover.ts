@@ -19,7 +19,11 @@ export interface Takeover {
   readonly outageMs?: number | undefined
   /** Why the previous owner has handed the address over, if it is still a candidate. */
   readonly why?: string
+  /** This node was cut off, so the previous owner has probably kept the clients. */
+  readonly wasCutOff?: true
 }
+
+const WHILE_CUT_OFF: Takeover = { cause: 'unknown', wasCutOff: true }
 
 export interface CompletedTakeover extends Takeover {
   /** Unix time in ms. */
@@ -113,7 +117,7 @@ export class TakeoverTracker {
       const outageMs = Math.max(0, Math.round(now - record.outageSince))
       record.takeover =
         now - record.takenAt > MAX_ANNOUNCEMENT_DELAY_MS
-          ? { cause: 'unknown', since: record.takeover.since }
+          ? { ...WHILE_CUT_OFF, since: record.takeover.since }
           : { ...record.takeover, outageMs }
       record.outageSince = undefined
       this.#completed.push(record.takeover)
@@ -170,7 +174,7 @@ export class TakeoverTracker {
     if (!previous) return { cause: 'unknown', from }
     const { state, meta, deathCause, lastSeenAt } = previous
     if (state === 'dead') {
-      if (previous.wasCutOff) return { cause: 'unknown' }
+      if (previous.wasCutOff) return WHILE_CUT_OFF
       return { cause: toFailureCause(deathCause) ?? 'dead', from, outageSince: lastSeenAt }
     }
     if (state === 'left') {
