@@ -12,7 +12,9 @@ export const SERVICE_PROBLEMS = {
   requestNotMet: 'it keeps its address, because it cannot get what it requests',
   noInterface:
     'the elected node has none of the interfaces of the L2Advertisement, or they are down',
+  onlyBgp: 'an L2Advertisement selects the address, but only BGP announces it',
   notForwarded: 'kube-proxy on the announcing node has no rules for the address',
+  portRefused: 'a pod refuses connections to the first TCP port',
   addressConflict: 'another host uses the address',
 } as const
 

@@ -38,6 +38,7 @@ import {
   describeElection,
 } from './owner-checks.ts'
 import { describeReturnPath } from './return-path-check.ts'
+import { checkProxyRules } from './rules-check.ts'
 import { checkShares } from './shares-check.ts'
 import {
   checkAnnotations,
@@ -207,6 +208,7 @@ function checkService(index: SnapshotIndex, service: Service, onlyProblems: bool
     subnet: checkSubnets(index, service, election),
     speakers: checkSpeakers(index, election),
     election: onlyProblems ? undefined : describeElection(index, service, election),
+    'kube-proxy': checkProxyRules(index, service),
     gossip: checkGossip(index, service, election),
     owner: checkOwner(index, service, election),
     addresses: onlyProblems ? undefined : describeAddresses(index, service),

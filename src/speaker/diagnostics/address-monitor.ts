@@ -109,9 +109,9 @@ export class AddressMonitor {
     return new Map(own.map((ip) => [ip, this.#checked.get(ip)?.key ?? '']))
   }
 
-  /** Returns whether repeated checks have shown that kube-proxy has no rules for the address. */
-  lacksRules(ip: string): boolean {
-    return this.#monitor.unforwarded.has(ip)
+  /** Addresses for which repeated checks have shown that kube-proxy has no rules. */
+  get withoutRules(): ReadonlySet<string> {
+    return this.#monitor.unforwarded
   }
 
   /** The Services are known. */

@@ -24,7 +24,7 @@ export interface ProblemSources {
   readonly owners: Pick<ReportedOwners, 'ofService'>
   readonly unannounced: Pick<UnannouncedServices, 'isReporter'>
   readonly serviceReporter: Pick<ServiceReporter, 'lacksInterface' | 'hasForeignHost'>
-  readonly addressMonitor: Pick<AddressMonitor, 'lacksRules'>
+  readonly addressMonitor: Pick<AddressMonitor, 'withoutRules' | 'refusedPorts'>
   readonly bgp: { readonly announcer: Pick<BgpAnnouncer, 'isRouted' | 'explainUnannounced'> }
 }
 
@@ -32,8 +32,11 @@ type Cause = Pick<ServiceProblem, 'reason' | 'member'>
 
 const isAnnounced = (it: OwnerView | undefined) => it?.owner !== undefined && !it.unserved
 
-export function* findServiceProblems(sources: ProblemSources): Steps<ServiceProblem[]> {
+export function* findServiceProblems(all: ProblemSources): Steps<ServiceProblem[]> {
   const problems: ServiceProblem[] = []
+  // The monitor builds the list at each read.
+  const { withoutRules, refusedPorts } = all.addressMonitor
+  const sources = { ...all, addressMonitor: { withoutRules, refusedPorts } }
   for (const service of sources.table.keys()) {
     problems.push(...findOfService(sources, service))
     yield
@@ -57,12 +60,14 @@ function findOfService(sources: ProblemSources, service: string): ServiceProblem
 
   const findCause = (address: ServiceAddress, ip: string): Cause | undefined => {
     const elected = owners.find((it) => it.ip === ip)
-    if (isAnnounced(elected))
-      return elected?.owner === node ? judgeOwn(sources, service, address, ip) : undefined
-    if (!isReporter) return undefined
+    const isOwn = isAnnounced(elected) && elected?.owner === node
+    if (isAnnounced(elected) ? !isOwn : !isReporter) return undefined
+    if (isOwn && !sources.serviceReporter.lacksInterface(service)) return judgeOwn(sources, ip)
     if (!isServed(endpoints, address.ip.family)) return { reason: 'noEndpoints' }
-    if (sources.bgp.announcer.isRouted(service, address.ip)) return undefined
-    return explainUnannounced(sources, service, ip, elected)
+    if (sources.bgp.announcer.isRouted(service, address.ip))
+      return address.advertisements.length > 0 ? { reason: 'onlyBgp' } : undefined
+    // No other node has the interface either, so the advertisement of the pool is the likely cause.
+    return isOwn ? { reason: 'noInterface' } : explainUnannounced(sources, service, ip, elected)
   }
   return table.addressesOf(service).flatMap((address) => {
     const ip = formatIp(address.ip)
@@ -71,18 +76,11 @@ function findOfService(sources: ProblemSources, service: string): ServiceProblem
   })
 }
 
-function judgeOwn(
-  { node, serviceReporter, addressMonitor, bgp }: ProblemSources,
-  service: string,
-  address: ServiceAddress,
-  ip: string,
-): Cause | undefined {
+function judgeOwn(sources: ProblemSources, ip: string): Cause | undefined {
+  const { node, serviceReporter, addressMonitor } = sources
   if (serviceReporter.hasForeignHost(ip)) return { reason: 'addressConflict' }
-  if (addressMonitor.lacksRules(ip)) return { reason: 'notForwarded', member: node }
-  // A node is elected only if no other one has the interface, so the advertisement of the pool is the likely cause.
-  const isSilent =
-    serviceReporter.lacksInterface(service) && !bgp.announcer.isRouted(service, address.ip)
-  return isSilent ? { reason: 'noInterface' } : undefined
+  if (addressMonitor.withoutRules.has(ip)) return { reason: 'notForwarded', member: node }
+  return ip in addressMonitor.refusedPorts ? { reason: 'portRefused' } : undefined
 }
 
 function explainUnannounced(
