@@ -38,6 +38,8 @@ spec:
     - port: metricshttps
       scheme: https
       interval: 30s
+      honorLabels: true
+      relabelings: [{ action: replace, sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: node }]
       authorization: { credentials: { name: metrics-reader, key: token } }
       tlsConfig: { insecureSkipVerify: true }
 ---
@@ -53,5 +55,7 @@ spec:
     - port: metricshttps
       scheme: https
       interval: 30s
+      honorLabels: true
+      relabelings: [{ action: replace, sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: node }]
       authorization: { credentials: { name: metrics-reader, key: token } }
       tlsConfig: { insecureSkipVerify: true }

@@ -11,6 +11,7 @@ metadata:
 spec:
   groups:
     - name: metallb.rules
+      interval: 15s
       rules:
         - alert: MetalLBStaleConfig
           expr: metallb_k8s_client_config_stale_bool == 1
@@ -18,7 +19,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            message: '{{ $labels.job }} at {{ $labels.instance }} uses a stale configuration for more than a minute'
+            message: '{{ $labels.job }} at {{ or $labels.node $labels.instance }} uses a stale configuration for more than a minute'
             runbook: docs/alerts.md#metallbstaleconfig
         - alert: MetalLBConfigNotLoaded
           expr: metallb_k8s_client_config_loaded_bool == 0
@@ -26,7 +27,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            message: '{{ $labels.job }} at {{ $labels.instance }} has loaded no configuration for more than a minute'
+            message: '{{ $labels.job }} at {{ or $labels.node $labels.instance }} has loaded no configuration for more than a minute'
             runbook: docs/alerts.md#metallbconfignotloaded
         - alert: MetalLBAddressPoolExhausted
           expr: max by (pool) (metallb_allocator_addresses_in_use_total) >= max by (pool) (metallb_allocator_addresses_total)
@@ -37,21 +38,21 @@ spec:
             message: address pool {{ $labels.pool }} has no free address for more than a minute
             runbook: docs/alerts.md#metallbaddresspoolexhausted
         - alert: MetalLBAddressPoolUsage75Percent
-          expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 75
+          expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 75 < 100
           labels:
             severity: warning
           annotations:
             message: 'address pool {{ $labels.pool }} is more than 75% used: {{ $value | printf "%.0f" }}%'
             runbook: docs/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage85Percent
-          expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 85
+          expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 85 < 100
           labels:
             severity: warning
           annotations:
             message: 'address pool {{ $labels.pool }} is more than 85% used: {{ $value | printf "%.0f" }}%'
             runbook: docs/alerts.md#metallbaddresspoolusage
         - alert: MetalLBAddressPoolUsage95Percent
-          expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 95
+          expr: (max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total)) * 100 > 95 < 100
           labels:
             severity: critical
           annotations:
@@ -63,10 +64,57 @@ spec:
           labels:
             severity: critical
           annotations:
-            message: '{{ $labels.job }} at {{ $labels.instance }} has no BGP session with {{ $labels.peer }} for more than a minute'
+            message: '{{ $labels.job }} at {{ or $labels.node $labels.instance }} has no BGP session with {{ $labels.peer }} for more than a minute'
             runbook: docs/alerts.md#metallbbgpsessiondown
     - name: bellwether.rules
+      interval: 15s
       rules:
+        - record: bellwether:service_problem
+          expr: max by (namespace, service, reason, ip, pool, node) (label_replace(label_replace(bellwether_service_problem unless (bellwether_service_problem{reason=~"noCandidateAlive|noInterface|onlyBgp"} and on (service, ip) metallb_speaker_announced{protocol="layer2"}), "namespace", "$1", "service", "(.*)/.*"), "node", "$1", "member", "(.*)"))
+        - record: bellwether:service_problem_since_creation
+          expr: max by (service, ip) (bellwether:service_problem) and on (service) (max_over_time(bellwether:service_problem_since_creation[5m]) or ( bellwether:service_problem unless on (service) max_over_time(bellwether:service_problem[10m] offset 1m) and on () bellwether_thread_responding offset 4m)) unless on (service, ip) max_over_time(metallb_speaker_announced[10m]) unless on (service) (max_over_time(metallb_speaker_announced[10m]) unless on (service) metallb_speaker_announced)
+        - record: bellwether:service_outage
+          expr: bellwether:service_problem{reason!~"pending|displaced|requestNotMet|onlyBgp|portRefused|noEndpoints"} unless on (service, ip) bellwether:service_problem_since_creation unless on (service) bellwether:service_problem{reason="noEndpoints", ip=""}
+        - alert: BellwetherServicesNotAnnounced
+          expr: bellwether:service_outage{reason!="addressConflict"}
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            message: 'clients do not reach {{ $labels.service }}{{ with $labels.ip }} at {{ . }}{{ end }}: {{ $labels.reason }}{{ with $labels.pool }}, pool {{ . }}{{ end }}{{ with $labels.node }}, node {{ . }}{{ end }}'
+            runbook: docs/alerts.md#bellwetherservicesnotannounced
+        - alert: BellwetherAddressConflict
+          expr: bellwether:service_outage{reason="addressConflict"} * on (ip) group_left (mac) topk by (ip) (1, bellwether_address_conflicts{kind="foreignHost"})
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            message: another host, with MAC {{ $labels.mac }}, uses the address {{ $labels.ip }} of {{ $labels.service }}
+            runbook: docs/alerts.md#bellwetheraddressconflict
+        - alert: BellwetherNoSpeaker
+          expr: absent(min by (instance) (bellwether_thread_responding) == 1 and on (instance) metallb_k8s_client_config_loaded_bool == 1)
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            message: 'no speaker works, or Prometheus reaches none: no address may be announced'
+            runbook: docs/alerts.md#bellwethernospeaker
+        - alert: BellwetherServiceProblem
+          expr: bellwether:service_problem{reason!="noEndpoints"} unless bellwether:service_outage
+          for: 2m
+          labels:
+            severity: warning
+          annotations:
+            message: '{{ $labels.service }}{{ with $labels.ip }} at {{ . }}{{ end }}: {{ $labels.reason }}{{ with $labels.pool }}, pool {{ . }}{{ end }}{{ with $labels.node }}, node {{ . }}{{ end }}'
+            runbook: docs/alerts.md#bellwetherserviceproblem
+        - alert: BellwetherServiceProblem
+          expr: bellwether:service_problem{reason="noEndpoints"}
+          for: 2m
+          labels:
+            severity: info
+          annotations:
+            message: '{{ $labels.service }}{{ with $labels.ip }} at {{ . }}{{ end }} has no ready pod'
+            runbook: docs/alerts.md#bellwetherserviceproblem
         - alert: BellwetherFailover
           expr: sum by (cause) (increase(bellwether_takeovers_total{cause!~"first|handover|left"}[10m])) > 0
           labels:
@@ -82,7 +130,7 @@ spec:
             message: 'more than 2 failovers per address within an hour: {{ $value | printf "%.0f" }} in total'
             runbook: docs/alerts.md#bellwetherfailoverrate
         - alert: BellwetherSlowTakeover
-          expr: histogram_quantile(0.95, sum by (le) (increase(bellwether_takeover_outage_seconds_bucket[15m]))) > 3
+          expr: histogram_quantile(0.95, sum by (le) (increase(bellwether_takeover_outage_seconds_bucket[15m]))) > 10
           labels:
             severity: warning
           annotations:
@@ -102,36 +150,29 @@ spec:
           annotations:
             message: 'endpoints of a live node were removed: {{ $value | printf "%.0f" }} false alarms within an hour'
             runbook: docs/alerts.md#bellwethernodefailurefalsealarm
-        - alert: BellwetherAddressConflict
-          expr: max by (ip, mac) (bellwether_address_conflicts{kind="foreignHost"}) > 0
-          labels:
-            severity: critical
-          annotations:
-            message: another host, with MAC {{ $labels.mac }}, uses the address {{ $labels.ip }}
-            runbook: docs/alerts.md#bellwetheraddressconflict
         - alert: BellwetherDuplicateAnnouncement
           expr: max by (ip) (bellwether_address_conflicts{kind="speaker"}) > 0 or count by (ip) (count by (ip, node) (metallb_speaker_announced{protocol="layer2"})) > 1
           for: 1m
           labels:
-            severity: critical
+            severity: warning
           annotations:
             message: '{{ $labels.ip }} is announced by more than one node for more than a minute'
             runbook: docs/alerts.md#bellwetherduplicateannouncement
         - alert: BellwetherGossipPartition
-          expr: sum by (instance) (bellwether_gossip_members{state=~"alive|suspect"}) < scalar(max(sum by (instance) (bellwether_gossip_members{state=~"alive|suspect"}) or count(bellwether_gossip_members{state="alive"})))
+          expr: sum by (instance, node) (bellwether_gossip_members{state=~"alive|suspect"}) < scalar(max(sum by (instance, node) (bellwether_gossip_members{state=~"alive|suspect"}) or count(bellwether_gossip_members{state="alive"})))
           for: 2m
           labels:
-            severity: critical
+            severity: warning
           annotations:
-            message: the speaker at {{ $labels.instance }} knows only {{ $value }} members; another speaker knows more
+            message: the speaker on {{ or $labels.node $labels.instance }} knows only {{ $value }} members; another speaker knows more
             runbook: docs/alerts.md#bellwethergossippartition
         - alert: BellwetherKubeProxyNotResponding
-          expr: max by (instance) (bellwether_problems{reason="KubeProxyNotResponding"}) > 0
+          expr: max by (instance, node) (bellwether_problems{reason="KubeProxyNotResponding"}) > 0
           for: 1m
           labels:
-            severity: critical
+            severity: warning
           annotations:
-            message: kube-proxy beside the speaker at {{ $labels.instance }} does not answer
+            message: kube-proxy beside the speaker on {{ or $labels.node $labels.instance }} does not answer
             runbook: docs/alerts.md#bellwetherkubeproxynotresponding
         - alert: BellwetherAPIServerLost
           expr: max by (member) (bellwether_gossip_member_api_server_lost) > 0
@@ -150,58 +191,50 @@ spec:
             message: '{{ $value | humanizePercentage }} of the pings to {{ $labels.member }} are lost'
             runbook: docs/alerts.md#bellwetherpacketloss
         - alert: BellwetherNetworkProblem
-          expr: max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"} unless (bellwether_problems{reason=~".*PacketLoss"} and on () (min by (member) (bellwether_gossip_packet_loss_ratio) >= 0.04))) > 0
+          expr: max by (instance, node, reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"} unless (bellwether_problems{reason=~".*PacketLoss"} and on () (min by (member) (bellwether_gossip_packet_loss_ratio) >= 0.04))) > 0
           for: 1m
           labels:
             severity: warning
           annotations:
-            message: speakers report {{ $labels.reason }}
+            message: the speaker on {{ or $labels.node $labels.instance }} reports {{ $labels.reason }}
             runbook: docs/alerts.md#bellwethernetworkproblem
         - alert: BellwetherSpeakerDown
           expr: up{job=~".*speaker-monitor.*"} == 0 or up{job="metallb", container="speaker"} == 0
           for: 2m
           labels:
-            severity: critical
+            severity: warning
           annotations:
-            message: no metrics from the speaker at {{ $labels.instance }} for more than 2 min
+            message: no metrics from the speaker on {{ or $labels.node $labels.instance }} for more than 2 min
             runbook: docs/alerts.md#bellwetherspeakerdown
         - alert: BellwetherSpeakerPaused
-          expr: sum by (instance) (increase(bellwether_gossip_suppressed_total{reason="processPause"}[15m])) > 5
+          expr: sum by (instance, node) (increase(bellwether_gossip_suppressed_total{reason="processPause"}[15m])) > 5
           labels:
             severity: warning
           annotations:
-            message: 'the speaker at {{ $labels.instance }} gets too little CPU time: repeated process pauses'
+            message: 'the speaker on {{ or $labels.node $labels.instance }} gets too little CPU time: repeated process pauses'
             runbook: docs/alerts.md#bellwetherspeakerpaused
         - alert: BellwetherThreadNotResponding
           expr: bellwether_thread_responding == 0
           for: 2m
           labels:
-            severity: critical
+            severity: warning
           annotations:
-            message: the thread {{ $labels.thread }} of the speaker at {{ $labels.instance }} does not respond
+            message: the thread {{ $labels.thread }} of the speaker on {{ or $labels.node $labels.instance }} does not respond
             runbook: docs/alerts.md#bellwetherthreadnotresponding
         - alert: BellwetherRequestsUnanswered
-          expr: sum by (instance, reason) (increase(bellwether_frames_dropped_total{reason=~"queueFull|sendFailed|conflictLimit"}[5m])) > 0
+          expr: sum by (instance, node, reason) (increase(bellwether_frames_dropped_total{reason=~"queueFull|sendFailed|conflictLimit"}[5m])) > 0
           for: 5m
           labels:
             severity: warning
           annotations:
-            message: 'the speaker at {{ $labels.instance }} drops ARP or neighbor discovery requests: {{ $labels.reason }}'
+            message: 'the speaker on {{ or $labels.node $labels.instance }} drops ARP or neighbor discovery requests: {{ $labels.reason }}'
             runbook: docs/alerts.md#bellwetherrequestsunanswered
-        - alert: BellwetherServicesNotAnnounced
-          expr: max by (reason) (bellwether_services_not_announced{reason!="noEndpoints"}) > 0
-          for: 2m
-          labels:
-            severity: critical
-          annotations:
-            message: '{{ $value }} Services are not announced by any node: {{ $labels.reason }}'
-            runbook: docs/alerts.md#bellwetherservicesnotannounced
         - alert: BellwetherBGPSessionFlapping
           expr: changes(metallb_bgp_session_up[15m]) >= 6
           labels:
             severity: warning
           annotations:
-            message: the BGP session of {{ $labels.instance }} with {{ $labels.peer }} went up or down {{ $value }} times within 15 min
+            message: the BGP session of {{ or $labels.node $labels.instance }} with {{ $labels.peer }} went up or down {{ $value }} times within 15 min
             runbook: docs/alerts.md#bellwetherbgpsessionflapping
         - alert: BellwetherBGPRoutesMissing
           expr: metallb_bgp_pending_prefixes_total - metallb_bgp_announced_prefixes_total > 0 and metallb_bgp_session_up == 1
@@ -209,13 +242,13 @@ spec:
           labels:
             severity: warning
           annotations:
-            message: '{{ $labels.peer }} does not have {{ $value }} routes of {{ $labels.instance }} for more than 5 min'
+            message: '{{ $labels.peer }} does not have {{ $value }} routes of {{ or $labels.node $labels.instance }} for more than 5 min'
             runbook: docs/alerts.md#bellwetherbgproutesmissing
         - alert: BellwetherPoolFamilyExhausted
           expr: max by (pool) (bellwether_pool_exhausted{family="ipv4"}) == 1 and max by (pool) (metallb_allocator_addresses_in_use_total) < max by (pool) (metallb_allocator_addresses_total)
           for: 1m
           labels:
-            severity: critical
+            severity: warning
             family: ipv4
           annotations:
             message: address pool {{ $labels.pool }} has no free ipv4 address for more than a minute
@@ -224,7 +257,7 @@ spec:
           expr: max by (pool) (bellwether_pool_exhausted{family="ipv6"}) == 1 and max by (pool) (metallb_allocator_addresses_in_use_total) < max by (pool) (metallb_allocator_addresses_total)
           for: 1m
           labels:
-            severity: critical
+            severity: warning
             family: ipv6
           annotations:
             message: address pool {{ $labels.pool }} has no free ipv6 address for more than a minute
@@ -251,7 +284,7 @@ spec:
           expr: (sum(bellwether_leader) or vector(0)) == 0
           for: 1m
           labels:
-            severity: critical
+            severity: warning
           annotations:
             message: 'no leading controller for more than a minute: new Services get no address'
             runbook: docs/alerts.md#bellwethernoleader

@@ -6,6 +6,8 @@ rule_files: [rules.yaml]
 scrape_configs:
   - job_name: controller-monitor-service
     scheme: https
+    scrape_interval: 30s
+    honor_labels: true
     authorization: { credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token }
     # The certificate is self-signed, unless --metrics-cert-dir is set.
     tls_config: { insecure_skip_verify: true }
@@ -22,8 +24,11 @@ scrape_configs:
       - { source_labels: [__meta_kubernetes_namespace], target_label: namespace }
       - { source_labels: [__meta_kubernetes_pod_name], target_label: pod }
       - { source_labels: [__meta_kubernetes_pod_container_name], target_label: container }
+      - { source_labels: [__meta_kubernetes_pod_node_name], target_label: node }
   - job_name: speaker-monitor-service
     scheme: https
+    scrape_interval: 30s
+    honor_labels: true
     authorization: { credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token }
     tls_config: { insecure_skip_verify: true }
     kubernetes_sd_configs: [{ role: pod, namespaces: { names: [metallb-system] } }]
@@ -39,3 +44,4 @@ scrape_configs:
       - { source_labels: [__meta_kubernetes_namespace], target_label: namespace }
       - { source_labels: [__meta_kubernetes_pod_name], target_label: pod }
       - { source_labels: [__meta_kubernetes_pod_container_name], target_label: container }
+      - { source_labels: [__meta_kubernetes_pod_node_name], target_label: node }

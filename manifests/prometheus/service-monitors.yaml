@@ -15,6 +15,7 @@ spec:
       scheme: https
       interval: 30s
       honorLabels: true
+      relabelings: [{ action: replace, sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: node }]
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
       # The certificate is self-signed, unless --metrics-cert-dir is set.
       tlsConfig: { insecureSkipVerify: true }
@@ -34,5 +35,6 @@ spec:
       scheme: https
       interval: 30s
       honorLabels: true
+      relabelings: [{ action: replace, sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: node }]
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
       tlsConfig: { insecureSkipVerify: true }

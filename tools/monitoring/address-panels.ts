@@ -1,6 +1,11 @@
 /** Which node announces which address, failovers, and free addresses. */
+import { SPEAKERS_DOWN } from './alerts.ts'
+import { SERVICE_PROBLEMS } from './paging-alerts.ts'
 import { MEMBERS } from './panel.ts'
 import type { Row } from './panel.ts'
+
+const countOf = (labels: string, expr: string): string =>
+  `count(count by (${labels}) (${expr})) or vector(0)`
 
 export const ADDRESS_ROWS: readonly Row[] = [
   {
@@ -34,18 +39,24 @@ export const ADDRESS_ROWS: readonly Row[] = [
         title: 'Address conflicts',
         kind: 'stat',
         width: 4,
-        queries: [['', 'count(count by (ip, mac) (bellwether_address_conflicts)) or vector(0)']],
+        redFrom: 1,
+        queries: [['', countOf('ip, mac', 'bellwether_address_conflicts')]],
       },
       {
         title: 'Problems',
         kind: 'stat',
         width: 4,
-        queries: [['', 'count(count by (reason) (bellwether_problems)) or vector(0)']],
+        redFrom: 1,
+        queries: [
+          ['Services', countOf('service', SERVICE_PROBLEMS)],
+          ['speakers', countOf('instance', `bellwether_problems or ${SPEAKERS_DOWN}`)],
+        ],
       },
       {
         title: 'Stale configurations',
         kind: 'stat',
         width: 4,
+        redFrom: 1,
         queries: [['', 'sum(metallb_k8s_client_config_stale_bool)']],
       },
     ],
@@ -69,11 +80,10 @@ export const ADDRESS_ROWS: readonly Row[] = [
         ],
       },
       {
-        title: 'Services not announced, by reason',
-        kind: 'timeseries',
+        title: 'Services with a problem',
+        kind: 'table',
         width: 12,
-        stacked: true,
-        queries: [['{{reason}}', 'max by (reason) (bellwether_services_not_announced)']],
+        queries: [['', SERVICE_PROBLEMS]],
       },
       {
         title: 'Address conflicts, by MAC',

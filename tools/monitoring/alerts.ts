@@ -1,81 +1,19 @@
-/**
- * Prometheus alerts: those of MetalLB, with its names, labels and thresholds, and those of Bellwether.
- * files.ts generates the rule files; docs/alerts.md describes each alert and its remedy.
- */
+/** Our alerts about nodes, programs and pools. None is critical: paging-alerts.ts has those. */
 import { MIN_LOSS_RATIO } from '../../src/core/failure-detector/packet-loss.ts'
+import { IN_USE, TOTAL, pool } from './metallb-alerts.ts'
+import { PAGING } from './paging-alerts.ts'
+import { NODE } from './rule.ts'
+import type { Alert } from './rule.ts'
 
 /** A node with a bad link measures loss to its neighbors, too, but their other monitors do not. */
 const LOSSY_NODES = `min by (member) (bellwether_gossip_packet_loss_ratio) >= ${MIN_LOSS_RATIO}`
 
-export interface Alert {
-  readonly alert: string
-  /** PromQL expression; each series of its result is one alert. */
-  readonly expr: string
-  /** Time for which the expression must be true. */
-  readonly for?: string
-  readonly labels: {
-    readonly severity: 'critical' | 'warning' | 'info'
-    readonly family?: string
-  }
-  /** Text for people, a Prometheus template. */
-  readonly message: string
-  /** Heading in docs/alerts.md; default: the name of the alert. */
-  readonly section?: string
-}
-
 /** Selects both programs by the `job` label of our monitors, MetalLB's chart and scrape-config.yaml. */
 export const TARGETS = 'job=~"metallb|.*(controller|speaker)-monitor.*"'
+export const SPEAKERS_DOWN =
+  'up{job=~".*speaker-monitor.*"} == 0 or up{job="metallb", container="speaker"} == 0'
 /** Selects the takeovers after a failure of the owner. */
 const FAILOVER_CAUSES = 'cause!~"first|handover|left"'
-const TARGET = '{{ $labels.job }} at {{ $labels.instance }}'
-
-/** Aggregates by pool: when the leader changes, two controllers may export the metric for a moment. */
-const pool = (name: string): string => `max by (pool) (metallb_allocator_${name})`
-const IN_USE = pool('addresses_in_use_total')
-const TOTAL = pool('addresses_total')
-
-const usage = (percent: number, severity: 'warning' | 'critical'): Alert => ({
-  alert: `MetalLBAddressPoolUsage${percent}Percent`,
-  expr: `(${IN_USE} / ${TOTAL}) * 100 > ${percent}`,
-  labels: { severity },
-  message: `address pool {{ $labels.pool }} is more than ${percent}% used: {{ $value | printf "%.0f" }}%`,
-  section: 'MetalLBAddressPoolUsage',
-})
-
-/** Alerts of MetalLB's chart. */
-export const METALLB: readonly Alert[] = [
-  {
-    alert: 'MetalLBStaleConfig',
-    expr: 'metallb_k8s_client_config_stale_bool == 1',
-    for: '1m',
-    labels: { severity: 'warning' },
-    message: `${TARGET} uses a stale configuration for more than a minute`,
-  },
-  {
-    alert: 'MetalLBConfigNotLoaded',
-    expr: 'metallb_k8s_client_config_loaded_bool == 0',
-    for: '1m',
-    labels: { severity: 'warning' },
-    message: `${TARGET} has loaded no configuration for more than a minute`,
-  },
-  {
-    alert: 'MetalLBAddressPoolExhausted',
-    expr: `${IN_USE} >= ${TOTAL}`,
-    for: '1m',
-    labels: { severity: 'critical' },
-    message: 'address pool {{ $labels.pool }} has no free address for more than a minute',
-  },
-  usage(75, 'warning'),
-  usage(85, 'warning'),
-  usage(95, 'critical'),
-  {
-    alert: 'MetalLBBGPSessionDown',
-    expr: 'metallb_bgp_session_up == 0',
-    for: '1m',
-    labels: { severity: 'critical' },
-    message: `${TARGET} has no BGP session with {{ $labels.peer }} for more than a minute`,
-  },
-]
 
 /**
  * MetalLB's alert uses the sum of both families, where free IPv6 addresses hide exhausted IPv4 ranges, and counts
@@ -85,7 +23,7 @@ const familyExhausted = (family: string): Alert => ({
   alert: 'BellwetherPoolFamilyExhausted',
   expr: `max by (pool) (bellwether_pool_exhausted{family="${family}"}) == 1 and ${IN_USE} < ${TOTAL}`,
   for: '1m',
-  labels: { severity: 'critical', family },
+  labels: { severity: 'warning', family },
   message: `address pool {{ $labels.pool }} has no free ${family} address for more than a minute`,
 })
 
@@ -105,7 +43,7 @@ const forecast = (family: string): Alert => {
 }
 
 const FAILOVERS = `bellwether_takeovers_total{${FAILOVER_CAUSES}}`
-const MEMBERS = 'sum by (instance) (bellwether_gossip_members{state=~"alive|suspect"})'
+const MEMBERS = 'sum by (instance, node) (bellwether_gossip_members{state=~"alive|suspect"})'
 const SPEAKERS = 'count(bellwether_gossip_members{state="alive"})'
 
 /** Both controllers act after a failure, and count only their own changes. */
@@ -113,6 +51,7 @@ const nodeFailures = (action: string, range: string): string =>
   `max(increase(bellwether_node_failure_actions_total{action="${action}"}[${range}]))`
 
 export const BELLWETHER: readonly Alert[] = [
+  ...PAGING,
   {
     alert: 'BellwetherFailover',
     expr: `sum by (cause) (increase(${FAILOVERS}[10m])) > 0`,
@@ -129,7 +68,8 @@ export const BELLWETHER: readonly Alert[] = [
   },
   {
     alert: 'BellwetherSlowTakeover',
-    expr: 'histogram_quantile(0.95, sum by (le) (increase(bellwether_takeover_outage_seconds_bucket[15m]))) > 3',
+    // The slowest profiles of the failure detection need 5 to 7 s.
+    expr: 'histogram_quantile(0.95, sum by (le) (increase(bellwether_takeover_outage_seconds_bucket[15m]))) > 10',
     labels: { severity: 'warning' },
     message:
       'addresses had no owner for {{ $value | printf "%.1f" }} s during failovers (95th percentile)',
@@ -148,34 +88,27 @@ export const BELLWETHER: readonly Alert[] = [
       'endpoints of a live node were removed: {{ $value | printf "%.0f" }} false alarms within an hour',
   },
   {
-    alert: 'BellwetherAddressConflict',
-    expr: 'max by (ip, mac) (bellwether_address_conflicts{kind="foreignHost"}) > 0',
-    labels: { severity: 'critical' },
-    message: 'another host, with MAC {{ $labels.mac }}, uses the address {{ $labels.ip }}',
-  },
-  {
     alert: 'BellwetherDuplicateAnnouncement',
     expr:
       'max by (ip) (bellwether_address_conflicts{kind="speaker"}) > 0' +
       ' or count by (ip) (count by (ip, node) (metallb_speaker_announced{protocol="layer2"})) > 1',
     for: '1m',
-    labels: { severity: 'critical' },
+    labels: { severity: 'warning' },
     message: '{{ $labels.ip }} is announced by more than one node for more than a minute',
   },
   {
     alert: 'BellwetherGossipPartition',
     expr: `${MEMBERS} < scalar(max(${MEMBERS} or ${SPEAKERS}))`,
     for: '2m',
-    labels: { severity: 'critical' },
-    message:
-      'the speaker at {{ $labels.instance }} knows only {{ $value }} members; another speaker knows more',
+    labels: { severity: 'warning' },
+    message: `the speaker on ${NODE} knows only {{ $value }} members; another speaker knows more`,
   },
   {
     alert: 'BellwetherKubeProxyNotResponding',
-    expr: 'max by (instance) (bellwether_problems{reason="KubeProxyNotResponding"}) > 0',
+    expr: 'max by (instance, node) (bellwether_problems{reason="KubeProxyNotResponding"}) > 0',
     for: '1m',
-    labels: { severity: 'critical' },
-    message: 'kube-proxy beside the speaker at {{ $labels.instance }} does not answer',
+    labels: { severity: 'warning' },
+    message: `kube-proxy beside the speaker on ${NODE} does not answer`,
   },
   {
     alert: 'BellwetherAPIServerLost',
@@ -194,62 +127,50 @@ export const BELLWETHER: readonly Alert[] = [
   {
     alert: 'BellwetherNetworkProblem',
     // The ratio shows neither a full link that passes small pings, nor loss on a single path.
-    expr: `max by (reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"} unless (bellwether_problems{reason=~".*PacketLoss"} and on () (${LOSSY_NODES}))) > 0`,
+    expr: `max by (instance, node, reason) (bellwether_problems{reason!="KubeProxyNotResponding", reason!="APIServerLost"} unless (bellwether_problems{reason=~".*PacketLoss"} and on () (${LOSSY_NODES}))) > 0`,
     for: '1m',
     labels: { severity: 'warning' },
-    message: 'speakers report {{ $labels.reason }}',
+    message: `the speaker on ${NODE} reports {{ $labels.reason }}`,
   },
   {
     alert: 'BellwetherSpeakerDown',
-    expr: 'up{job=~".*speaker-monitor.*"} == 0 or up{job="metallb", container="speaker"} == 0',
+    expr: SPEAKERS_DOWN,
     for: '2m',
-    labels: { severity: 'critical' },
-    message: 'no metrics from the speaker at {{ $labels.instance }} for more than 2 min',
+    labels: { severity: 'warning' },
+    message: `no metrics from the speaker on ${NODE} for more than 2 min`,
   },
   {
     alert: 'BellwetherSpeakerPaused',
-    expr: 'sum by (instance) (increase(bellwether_gossip_suppressed_total{reason="processPause"}[15m])) > 5',
+    expr: 'sum by (instance, node) (increase(bellwether_gossip_suppressed_total{reason="processPause"}[15m])) > 5',
     labels: { severity: 'warning' },
-    message:
-      'the speaker at {{ $labels.instance }} gets too little CPU time: repeated process pauses',
+    message: `the speaker on ${NODE} gets too little CPU time: repeated process pauses`,
   },
   {
     alert: 'BellwetherThreadNotResponding',
     expr: 'bellwether_thread_responding == 0',
     for: '2m',
-    labels: { severity: 'critical' },
-    message:
-      'the thread {{ $labels.thread }} of the speaker at {{ $labels.instance }} does not respond',
+    labels: { severity: 'warning' },
+    message: `the thread {{ $labels.thread }} of the speaker on ${NODE} does not respond`,
   },
   {
     alert: 'BellwetherRequestsUnanswered',
-    expr: 'sum by (instance, reason) (increase(bellwether_frames_dropped_total{reason=~"queueFull|sendFailed|conflictLimit"}[5m])) > 0',
+    expr: 'sum by (instance, node, reason) (increase(bellwether_frames_dropped_total{reason=~"queueFull|sendFailed|conflictLimit"}[5m])) > 0',
     for: '5m',
     labels: { severity: 'warning' },
-    message:
-      'the speaker at {{ $labels.instance }} drops ARP or neighbor discovery requests: {{ $labels.reason }}',
-  },
-  {
-    alert: 'BellwetherServicesNotAnnounced',
-    expr: 'max by (reason) (bellwether_services_not_announced{reason!="noEndpoints"}) > 0',
-    for: '2m',
-    labels: { severity: 'critical' },
-    message: '{{ $value }} Services are not announced by any node: {{ $labels.reason }}',
+    message: `the speaker on ${NODE} drops ARP or neighbor discovery requests: {{ $labels.reason }}`,
   },
   {
     alert: 'BellwetherBGPSessionFlapping',
     expr: 'changes(metallb_bgp_session_up[15m]) >= 6',
     labels: { severity: 'warning' },
-    message:
-      'the BGP session of {{ $labels.instance }} with {{ $labels.peer }} went up or down {{ $value }} times within 15 min',
+    message: `the BGP session of ${NODE} with {{ $labels.peer }} went up or down {{ $value }} times within 15 min`,
   },
   {
     alert: 'BellwetherBGPRoutesMissing',
     expr: 'metallb_bgp_pending_prefixes_total - metallb_bgp_announced_prefixes_total > 0 and metallb_bgp_session_up == 1',
     for: '5m',
     labels: { severity: 'warning' },
-    message:
-      '{{ $labels.peer }} does not have {{ $value }} routes of {{ $labels.instance }} for more than 5 min',
+    message: `{{ $labels.peer }} does not have {{ $value }} routes of ${NODE} for more than 5 min`,
   },
   familyExhausted('ipv4'),
   familyExhausted('ipv6'),
@@ -259,7 +180,7 @@ export const BELLWETHER: readonly Alert[] = [
     alert: 'BellwetherNoLeader',
     expr: '(sum(bellwether_leader) or vector(0)) == 0',
     for: '1m',
-    labels: { severity: 'critical' },
+    labels: { severity: 'warning' },
     message: 'no leading controller for more than a minute: new Services get no address',
   },
   {
@@ -270,7 +191,3 @@ export const BELLWETHER: readonly Alert[] = [
     message: 'the controller cannot write {{ $labels.resource }} for more than 10 min',
   },
 ]
-
-/** Returns the link to the alert's heading in docs/alerts.md, with the anchor that GitHub generates. */
-export const runbookOf = ({ alert, section }: Alert): string =>
-  `docs/alerts.md#${(section ?? alert).toLowerCase()}`

@@ -3,10 +3,13 @@
  * dashboard.
  */
 import { stringify } from 'yaml'
-import { BELLWETHER, METALLB, runbookOf } from './alerts.ts'
-import type { Alert } from './alerts.ts'
+import { BELLWETHER } from './alerts.ts'
 import { ROWS } from './dashboard.ts'
 import { grafanaDashboard } from './grafana.ts'
+import { METALLB } from './metallb-alerts.ts'
+import { RECORDING_RULES } from './paging-alerts.ts'
+import { runbookOf } from './rule.ts'
+import type { Alert } from './rule.ts'
 
 const rule = (alert: Alert) => ({
   alert: alert.alert,
@@ -16,10 +19,13 @@ const rule = (alert: Alert) => ({
   annotations: { message: alert.message, runbook: runbookOf(alert) },
 })
 
+/** With a scrape every 30 s, an alert then ends within a minute of the repair. */
+const interval = '15s'
+
 const GROUPS = {
   groups: [
-    { name: 'metallb.rules', rules: METALLB.map(rule) },
-    { name: 'bellwether.rules', rules: BELLWETHER.map(rule) },
+    { name: 'metallb.rules', interval, rules: METALLB.map(rule) },
+    { name: 'bellwether.rules', interval, rules: [...RECORDING_RULES, ...BELLWETHER.map(rule)] },
   ],
 }
 

@@ -5,7 +5,15 @@ const WIDTH = 24
 const HEIGHT = { timeseries: 8, bargauge: 8, table: 8, stat: 4 } as const
 const DATASOURCE = { type: 'prometheus', uid: '${datasource}' }
 
-const panel = ({ title, kind, unit, stacked, queries }: Panel) => ({
+const thresholds = (redFrom: number) => ({
+  mode: 'absolute',
+  steps: [
+    { color: 'green', value: null },
+    { color: 'red', value: redFrom },
+  ],
+})
+
+const panel = ({ title, kind, unit, stacked, redFrom, queries }: Panel) => ({
   title,
   type: kind,
   datasource: DATASOURCE,
@@ -13,6 +21,7 @@ const panel = ({ title, kind, unit, stacked, queries }: Panel) => ({
     defaults: {
       ...(unit && { unit }),
       ...(kind === 'bargauge' && { min: 0, max: 1 }),
+      ...(redFrom !== undefined && { thresholds: thresholds(redFrom) }),
       ...(stacked && { custom: { stacking: { mode: 'normal' }, fillOpacity: 30 } }),
     },
     overrides: [],

@@ -6,6 +6,8 @@ export interface Panel {
   /** Unit name of Grafana. */
   readonly unit?: string
   readonly stacked?: boolean
+  /** A `stat` is red from this value on, and otherwise green. */
+  readonly redFrom?: number
   /** Number of columns; a row has 24. */
   readonly width: number
   /** Legend (a Grafana template) and PromQL expression. */

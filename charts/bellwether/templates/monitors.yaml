@@ -16,9 +16,10 @@
 {{- $_ := set $endpoint "scheme" "http" }}
 {{- range list "authorization" "bearerTokenFile" "tlsConfig" }}{{- $_ := unset $endpoint . }}{{- end }}
 {{- end }}
-{{- range $field := list "interval" "metricRelabelings" "relabelings" }}
+{{- range $field := list "interval" "metricRelabelings" }}
 {{- with get $values $field }}{{- $_ := set $endpoint $field . }}{{- end }}
 {{- end }}
+{{- with $values.relabelings }}{{- $_ := set $endpoint "relabelings" (concat $endpoint.relabelings .) }}{{- end }}
 {{- end }}
 {{- end }}
 ---

@@ -16,6 +16,7 @@
 {{- $own := get $values $key }}
 {{- if $own.enabled }}
 {{- with $own.labels }}{{- $_ := mergeOverwrite $rule.labels . }}{{- end }}
+{{- if not $values.addressPoolExhausted.enabled }}{{- $_ := set $rule "expr" (trimSuffix " < 100" $rule.expr) }}{{- end }}
 {{- $variants := list }}
 {{- if not (and $usage $own.thresholds) }}
 {{- $variants = list $rule }}
@@ -36,7 +37,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- with $rules }}{{- $groups = append $groups (dict "name" $group.name "rules" .) }}{{- end }}
+{{- with $rules }}{{- $groups = append $groups (dict "name" $group.name "interval" $group.interval "rules" .) }}{{- end }}
 {{- end }}
 {{- end }}
 {{- with $values.extraAlerts }}{{- $groups = append $groups (dict "name" "extra.rules" "rules" .) }}{{- end }}

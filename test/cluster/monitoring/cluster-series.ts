@@ -20,6 +20,7 @@ export const step = (before: number, after: number): string => `${before}+0x5 ${
 export const speaker = (node: number): Labels => ({
   job: 'speaker-monitor-service',
   instance: `10.0.0.${node}:9120`,
+  node: `w${node}`,
 })
 export const controller = (n: number): Labels => ({
   job: 'controller-monitor-service',
@@ -30,7 +31,6 @@ export const announced = (ip: string, node: number): string =>
   series('metallb_speaker_announced', {
     ...speaker(node),
     ip,
-    node: `w${node}`,
     service: 'default/a',
     protocol: 'layer2',
   })
@@ -110,12 +110,10 @@ const speakerSeries = (node: number): Series => {
     ...Object.fromEntries(CAUSES.map((cause) => [takeovers(node, cause), constant(0)])),
     // Planned: must not fire an alert.
     [takeovers(node, 'handover')]: '0+1x600',
-    ...Object.fromEntries(['1', '5', '+Inf'].map((le) => [outages(node, le), constant(0)])),
+    ...Object.fromEntries(['1', '10', '30', '+Inf'].map((le) => [outages(node, le), constant(0)])),
     [one('bellwether_gossip_suppressed_total', { reason: 'processPause' })]: constant(1),
     [one('bellwether_frames_dropped_total', { reason: 'notAnnounced' })]: '0+50x600',
     [one('bellwether_frames_dropped_total', { reason: 'sendFailed' })]: constant(0),
-    // A workload scaled to 0.
-    [one('bellwether_services_not_announced', { reason: 'noEndpoints' })]: constant(1),
   }
 }
 
@@ -147,6 +145,10 @@ export function withChanges(changes: Readonly<Record<string, string | undefined>
     all.flatMap(([name, values]) => (values === undefined ? [] : [[name, values]])),
   )
 }
+
+/** A problem of the Service default/a that the speaker on w1 reports. */
+export const problem = (labels: Labels): string =>
+  series('bellwether_service_problem', { ...speaker(1), service: 'default/a', ...labels })
 
 export const failedWrites = writes('failed')
 

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { BELLWETHER, METALLB } from '../../../tools/monitoring/alerts.ts'
+import { BELLWETHER } from '../../../tools/monitoring/alerts.ts'
+import { METALLB } from '../../../tools/monitoring/metallb-alerts.ts'
+import { RECORDING_RULES } from '../../../tools/monitoring/paging-alerts.ts'
 import { ROWS } from '../../../tools/monitoring/dashboard.ts'
 import { exportedByController, exportedBySpeaker, seriesOf } from './exported.ts'
 
@@ -18,7 +20,7 @@ function metricsIn(expr: string): { readonly name: string; readonly labels: read
 const PANELS = ROWS.flatMap(({ panels }) => panels)
 const EXPRESSIONS = [
   ...PANELS.flatMap(({ queries }) => queries.map(([, expr]) => expr)),
-  ...[...METALLB, ...BELLWETHER].map(({ expr }) => expr),
+  ...[...METALLB, ...BELLWETHER, ...RECORDING_RULES].map(({ expr }) => expr),
 ]
 /** Labels that Prometheus adds. */
 const SCRAPE_LABELS = ['job', 'instance', 'le']

@@ -1,4 +1,4 @@
-/** Faults with the series that they cause, and the alerts that must fire. Those of pools are in pool-faults.ts. */
+/** Faults with the series that they cause, and the alerts that must fire. Those of pools and Services have their own files. */
 import {
   announced,
   bgp,
@@ -21,6 +21,7 @@ import {
   failover,
   lossy,
   networkProblem,
+  onNode,
   partition,
 } from './program-alerts.ts'
 
@@ -36,7 +37,7 @@ export interface Fault {
 
 const speakerSeries = (name: string, node: number, labels: Readonly<Record<string, string>> = {}) =>
   series(name, { ...speaker(node), ...labels })
-const AT_ONE = 'speaker-monitor-service at 10.0.0.1:9120'
+const AT_ONE = 'speaker-monitor-service at w1'
 
 const nodeFailures = (action: string) =>
   series('bellwether_node_failure_actions_total', { ...controller(1), action })
@@ -92,13 +93,13 @@ export const FAULTS: readonly Fault[] = [
   },
   {
     name: 'a slow takeover',
-    changes: { [outages(2, '5')]: step(0, 3), [outages(2, '+Inf')]: step(0, 3) },
+    changes: { [outages(2, '30')]: step(0, 3), [outages(2, '+Inf')]: step(0, 3) },
     at: '10m',
     firing: [
       {
         alert: 'BellwetherSlowTakeover',
         labels: {},
-        message: 'addresses had no owner for 4.8 s during failovers (95th percentile)',
+        message: 'addresses had no owner for 29.0 s during failovers (95th percentile)',
       },
     ],
   },
@@ -116,20 +117,6 @@ export const FAULTS: readonly Fault[] = [
         alert: 'BellwetherNodeFailureFalseAlarm',
         labels: {},
         message: 'endpoints of a live node were removed: 1 false alarms within an hour',
-      },
-    ],
-  },
-  {
-    name: 'another host uses one of our addresses',
-    changes: {
-      [conflict('02:00:00:00:00:99', 'foreignHost')]: constant(1),
-    },
-    at: '1m',
-    firing: [
-      {
-        alert: 'BellwetherAddressConflict',
-        labels: { ip: '172.18.0.10', mac: '02:00:00:00:00:99' },
-        message: 'another host, with MAC 02:00:00:00:00:99, uses the address 172.18.0.10',
       },
     ],
   },
@@ -170,8 +157,8 @@ export const FAULTS: readonly Fault[] = [
       networkProblem('GossipUDPBlocked'),
       {
         alert: 'BellwetherKubeProxyNotResponding',
-        labels: { instance: '10.0.0.2:9120' },
-        message: 'kube-proxy beside the speaker at 10.0.0.2:9120 does not answer',
+        labels: onNode(2),
+        message: 'kube-proxy beside the speaker on w2 does not answer',
       },
     ],
   },
@@ -233,8 +220,8 @@ export const FAULTS: readonly Fault[] = [
     firing: [
       {
         alert: 'BellwetherSpeakerPaused',
-        labels: { instance: '10.0.0.1:9120' },
-        message: 'the speaker at 10.0.0.1:9120 gets too little CPU time: repeated process pauses',
+        labels: onNode(1),
+        message: 'the speaker on w1 gets too little CPU time: repeated process pauses',
       },
     ],
   },
@@ -248,7 +235,7 @@ export const FAULTS: readonly Fault[] = [
       {
         alert: 'BellwetherThreadNotResponding',
         labels: { ...speaker(1), thread: 'packet' },
-        message: 'the thread packet of the speaker at 10.0.0.1:9120 does not respond',
+        message: 'the thread packet of the speaker on w1 does not respond',
       },
     ],
   },
@@ -261,24 +248,8 @@ export const FAULTS: readonly Fault[] = [
     firing: [
       {
         alert: 'BellwetherRequestsUnanswered',
-        labels: { instance: '10.0.0.1:9120', reason: 'sendFailed' },
-        message:
-          'the speaker at 10.0.0.1:9120 drops ARP or neighbor discovery requests: sendFailed',
-      },
-    ],
-  },
-  {
-    name: 'Services are not announced',
-    changes: {
-      [speakerSeries('bellwether_services_not_announced', 1, { reason: 'noPool' })]: constant(2),
-      [speakerSeries('bellwether_services_not_announced', 2, { reason: 'noPool' })]: constant(2),
-    },
-    at: '6m',
-    firing: [
-      {
-        alert: 'BellwetherServicesNotAnnounced',
-        labels: { reason: 'noPool' },
-        message: '2 Services are not announced by any node: noPool',
+        labels: { ...onNode(1), reason: 'sendFailed' },
+        message: 'the speaker on w1 drops ARP or neighbor discovery requests: sendFailed',
       },
     ],
   },
@@ -305,8 +276,7 @@ export const FAULTS: readonly Fault[] = [
       {
         alert: 'BellwetherBGPSessionFlapping',
         labels: { ...speaker(1), peer: '172.18.0.1:179' },
-        message:
-          'the BGP session of 10.0.0.1:9120 with 172.18.0.1:179 went up or down 6 times within 15 min',
+        message: 'the BGP session of w1 with 172.18.0.1:179 went up or down 6 times within 15 min',
       },
     ],
   },
@@ -318,7 +288,7 @@ export const FAULTS: readonly Fault[] = [
       {
         alert: 'BellwetherBGPRoutesMissing',
         labels: { ...speaker(1), peer: '172.18.0.1:179' },
-        message: '172.18.0.1:179 does not have 3 routes of 10.0.0.1:9120 for more than 5 min',
+        message: '172.18.0.1:179 does not have 3 routes of w1 for more than 5 min',
       },
     ],
   },

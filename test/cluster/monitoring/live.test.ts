@@ -7,7 +7,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { parse, stringify } from 'yaml'
-import { BELLWETHER, METALLB } from '../../../tools/monitoring/alerts.ts'
+import { BELLWETHER } from '../../../tools/monitoring/alerts.ts'
+import { METALLB } from '../../../tools/monitoring/metallb-alerts.ts'
+import { RECORDING_RULES } from '../../../tools/monitoring/paging-alerts.ts'
 import { ROWS } from '../../../tools/monitoring/dashboard.ts'
 import { ensureRawSocket } from '../../support/lab/software/raw-socket.ts'
 import { passes, until } from '../../support/lab/timing/until.ts'
@@ -35,6 +37,7 @@ interface PodList {
       readonly labels: Readonly<Record<string, string>>
     }
     readonly spec: {
+      readonly nodeName: string
       readonly containers: readonly {
         readonly name: string
         readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
@@ -53,6 +56,7 @@ const discoverPods = ({ items }: PodList) =>
         labels: {
           __meta_kubernetes_namespace: metadata.namespace,
           __meta_kubernetes_pod_name: metadata.name,
+          __meta_kubernetes_pod_node_name: spec.nodeName,
           __meta_kubernetes_pod_container_name: container.name,
           __meta_kubernetes_pod_container_port_name: port.name,
           ...Object.fromEntries(
@@ -74,7 +78,10 @@ async function writeConfig(it: Installation): Promise<string> {
   await it.api.apply(manifest('rbac.yaml'))
   const token = join(it.folder, 'token')
   writeFileSync(token, (await it.api.kubectl('create', 'token', name, '-n', namespace)).trim())
-  writeFileSync(join(it.folder, 'rules.yaml'), manifest('rules.yaml'))
+  writeFileSync(
+    join(it.folder, 'rules.yaml'),
+    manifest('rules.yaml').replaceAll('interval: 15s', 'interval: 1s'),
+  )
   const as = ['--as', `system:serviceaccount:${namespace}:${name}`]
   const pods = await it.api.kubectl('get', 'pods', '-n', NAMESPACE, '-o', 'json', ...as)
   const found = join(it.folder, 'pods.json')
@@ -82,6 +89,7 @@ async function writeConfig(it: Installation): Promise<string> {
   const config = parse(manifest('scrape-config.yaml')) as ScrapeConfig
   const scrape_configs = config.scrape_configs.map(({ kubernetes_sd_configs: _, ...job }) => ({
     ...job,
+    scrape_interval: '1s',
     authorization: { credentials_file: token },
     file_sd_configs: [{ files: [found] }],
   }))
@@ -154,7 +162,9 @@ test('monitoring/live: evaluates the rules without error; no alert fires', async
   })
   assert.deepEqual(
     rules.map(({ name }) => name).sort(),
-    [...METALLB, ...BELLWETHER].map(({ alert }) => alert).sort(),
+    [...METALLB, ...BELLWETHER, ...RECORDING_RULES]
+      .map((it) => ('alert' in it ? it.alert : it.record))
+      .sort(),
   )
   assert.deepEqual(
     rules.filter(({ health }) => health !== 'ok').map(({ name, lastError }) => [name, lastError]),
@@ -169,11 +179,10 @@ test('monitoring/live: evaluates the rules without error; no alert fires', async
 
 test('monitoring/live: alerts for a pool without a free address', async () => {
   await it.service('two')
-  const used = await messages('MetalLBAddressPoolUsage95Percent', 1)
-  assert.deepEqual(used, ['address pool pool is more than 95% used: 100%'])
-  assert.equal((await alertsNamed('MetalLBAddressPoolUsage95Percent'))[0]?.state, 'firing')
-  // This alert has `for: 1m`.
-  assert.equal((await messages('MetalLBAddressPoolExhausted', 1)).length, 1)
+  assert.deepEqual(await messages('MetalLBAddressPoolExhausted', 1), [
+    'address pool pool has no free address for more than a minute',
+  ])
+  assert.deepEqual(await alertsNamed('MetalLBAddressPoolUsage95Percent'), [])
 })
 
 test('monitoring/live: alerts for each program with an invalid configuration', async () => {
@@ -181,9 +190,9 @@ test('monitoring/live: alerts for each program with an invalid configuration', a
   assert.deepEqual(
     await messages('MetalLBStaleConfig', 3),
     [
-      'controller-monitor-service at 10.89.0.3:9122',
-      'speaker-monitor-service at 10.89.0.1:9120',
-      'speaker-monitor-service at 10.89.0.2:9121',
+      'controller-monitor-service at w1',
+      'speaker-monitor-service at w1',
+      'speaker-monitor-service at w2',
     ].map((target) => `${target} uses a stale configuration for more than a minute`),
   )
 })
@@ -191,19 +200,19 @@ test('monitoring/live: alerts for each program with an invalid configuration', a
 test('monitoring/live: alerts for another host that uses our address, with its MAC', async () => {
   const conflict = until('the alert', async () => {
     await it.arping('10.89.0.1', VIP)
-    return (await alertsNamed('BellwetherAddressConflict')).find(({ state }) => state === 'firing')
+    return (await alertsNamed('BellwetherAddressConflict'))[0]
   })
   const { labels, annotations } = await conflict
   assert.equal(labels['ip'], VIP)
   assert.match(labels['mac'] ?? '', /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/)
   assert.equal(
     annotations['message'],
-    `another host, with MAC ${labels['mac']}, uses the address ${VIP}`,
+    `another host, with MAC ${labels['mac']}, uses the address ${VIP} of default/one`,
   )
 })
 
 /** Panels without data in this test. */
-const EMPTY_PANELS = ['Services not announced, by reason', 'Suspicions suppressed, by reason']
+const EMPTY_PANELS = ['Services with a problem', 'Suspicions suppressed, by reason']
 
 test('monitoring/live: each expression of the dashboard returns data', async () => {
   await waitForAnnouncement()
@@ -237,9 +246,7 @@ test('monitoring/live: alerts for a stopped speaker', async () => {
       (it) => it.annotations['message'],
     )
     // One slow scrape of another speaker also makes a pending alert, until the next scrape.
-    assert.deepEqual(messages, [
-      'no metrics from the speaker at 10.89.0.2:9121 for more than 2 min',
-    ])
+    assert.deepEqual(messages, ['no metrics from the speaker on w2 for more than 2 min'])
   })
 })
 

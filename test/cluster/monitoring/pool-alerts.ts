@@ -19,7 +19,6 @@ export const exhausted = (pool: string): Firing[] => [
     labels: { pool },
     message: `address pool ${pool} has no free address for more than a minute`,
   },
-  ...[75, 85, 95].map((percent) => usage(pool, percent, 100)),
 ]
 
 export const familyFull = (pool: string, family: string): Firing => ({

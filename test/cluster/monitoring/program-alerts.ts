@@ -1,6 +1,8 @@
 /** Alerts about speakers and controllers that several faults fire. */
 import type { Firing } from './pool-alerts.ts'
 
+export const onNode = (node: number) => ({ instance: `10.0.0.${node}:9120`, node: `w${node}` })
+
 export const duplicate = (ip: string): Firing => ({
   alert: 'BellwetherDuplicateAnnouncement',
   labels: { ip },
@@ -9,8 +11,8 @@ export const duplicate = (ip: string): Firing => ({
 
 export const partition = (node: number, known: number): Firing => ({
   alert: 'BellwetherGossipPartition',
-  labels: { instance: `10.0.0.${node}:9120` },
-  message: `the speaker at 10.0.0.${node}:9120 knows only ${known} members; another speaker knows more`,
+  labels: onNode(node),
+  message: `the speaker on w${node} knows only ${known} members; another speaker knows more`,
 })
 
 export const failover = (count: number, cause: string): Firing => ({
@@ -28,7 +30,7 @@ export const NO_LEADER: Firing = {
 export const down = (labels: Readonly<Record<string, string>>): Firing => ({
   alert: 'BellwetherSpeakerDown',
   labels,
-  message: `no metrics from the speaker at ${labels['instance']} for more than 2 min`,
+  message: `no metrics from the speaker on ${labels['node'] ?? labels['instance']} for more than 2 min`,
 })
 
 export const lossy = (member: string, percent: number): Firing => ({
@@ -39,6 +41,6 @@ export const lossy = (member: string, percent: number): Firing => ({
 
 export const networkProblem = (reason: string): Firing => ({
   alert: 'BellwetherNetworkProblem',
-  labels: { reason },
-  message: `speakers report ${reason}`,
+  labels: { ...onNode(1), reason },
+  message: `the speaker on w1 reports ${reason}`,
 })

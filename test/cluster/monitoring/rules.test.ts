@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'
-import { BELLWETHER, METALLB, runbookOf } from '../../../tools/monitoring/alerts.ts'
+import { BELLWETHER } from '../../../tools/monitoring/alerts.ts'
+import { METALLB } from '../../../tools/monitoring/metallb-alerts.ts'
+import { runbookOf } from '../../../tools/monitoring/rule.ts'
 import { must } from '../../../tools/host/processes.ts'
 import { withChanges } from './cluster-series.ts'
 import { FAULTS } from './faults.ts'
@@ -14,18 +16,22 @@ import type { Fault } from './faults.ts'
 import type { Firing } from './pool-alerts.ts'
 import { POOL_FAULTS } from './pool-faults.ts'
 import { ensurePrometheus } from './prometheus.ts'
+import { SERVICE_FAULTS } from './service-faults.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const RULES = join(ROOT, 'manifests/prometheus/rules.yaml')
 const ALERTS = [...METALLB, ...BELLWETHER]
-const ALL_FAULTS = [...FAULTS, ...POOL_FAULTS]
+const ALL_FAULTS = [...FAULTS, ...POOL_FAULTS, ...SERVICE_FAULTS]
 
 const folder = mkdtempSync(join(tmpdir(), 'bellwether-rules-'))
 before(ensurePrometheus)
 after(() => rmSync(folder, { recursive: true }))
 
 function definitionOf({ alert, labels }: Firing) {
-  const found = ALERTS.find((it) => it.alert === alert && it.labels.family === labels['family'])
+  const found = ALERTS.filter((it) => it.alert === alert).find(
+    ({ labels: { family, severity } }) =>
+      family === labels['family'] && severity === (labels['severity'] ?? severity),
+  )
   return found ?? assert.fail(`no alert ${alert}`)
 }
 
