@@ -4,6 +4,7 @@ import '../../../../src/controller/openelb/openelb.ts'
 import '../../../../src/controller/openelb/other-controller.ts'
 import type { BgpSocketEvents } from '../../../../src/adapters/sockets/bgp-socket.ts'
 import { needsReconnect } from '../../../../src/core/bgp/peer-settings.ts'
+import type { ControllerMetrics } from '../../../../src/controller/metrics.ts'
 import type { PeerSettings } from '../../../../src/core/bgp/peer-settings.ts'
 import { CandidateIndex } from '../../../../src/core/election/choice/candidate-index.ts'
 import { logTo } from '../../../../src/ports/log.ts'
@@ -52,6 +53,7 @@ export class Programs {
   readonly clock: SimulatedClock
   readonly client: PlainHost
   speakers: readonly WatchedSpeaker[] = []
+  controllerMetrics: ControllerMetrics | undefined
   readonly #random = seeded(1)
   readonly #segment: Segment
   readonly #nodes: Node[] = []
@@ -110,7 +112,8 @@ export class Programs {
       deployment: '',
       openelb: this.#servesOpenElb,
     }
-    startController({ cluster: api.cluster, clock, log }, { ...api, options })
+    const running = startController({ cluster: api.cluster, clock, log }, { ...api, options })
+    this.controllerMetrics = running.metrics
     this.#controller = clock
   }
 

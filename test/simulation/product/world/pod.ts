@@ -1,4 +1,5 @@
 /** The kubelet and the workload controller of one replica: restarts its container, reports readiness, replaces its pod. */
+import type { HttpResponse } from '../../../../src/adapters/http/http-server.ts'
 import { delay, withTimeout } from '../../../../src/adapters/process/delay.ts'
 import type { Random } from '../../../../src/core/random.ts'
 import type { Clock } from '../../../../src/ports/clock.ts'
@@ -16,6 +17,7 @@ const START_SPREAD_MS = 3000
 export interface Program {
   notReady(): readonly string[]
   notAlive?(): readonly string[]
+  renderMetrics(): Promise<HttpResponse>
   readonly done: Promise<void>
 }
 
@@ -68,6 +70,12 @@ export class Replica {
   /** Returns the problems that the liveness probe finds. */
   probeLiveness(): readonly string[] {
     return this.#container?.program.notAlive?.() ?? []
+  }
+
+  /** Returns the response to a scrape; undefined: no program runs. */
+  renderMetrics(): Promise<HttpResponse> | undefined {
+    const { process, program } = this.#container ?? {}
+    return process?.isRunning ? program?.renderMetrics() : undefined
   }
 
   /** The program runs, is ready, and has got no SIGTERM. */

@@ -6,6 +6,7 @@ import {
   buildSnapshot,
   parseSnapshotObjects,
 } from '../../../../src/report/snapshot/snapshot.ts'
+import type { Snapshot } from '../../../../src/report/snapshot/snapshot.ts'
 import { parseSpeakerView } from '../../../../src/report/snapshot/speaker-views.ts'
 import { reportStatus } from '../../../../src/report/status.ts'
 import { NAMESPACE } from './objects.ts'
@@ -16,10 +17,21 @@ import type { World } from './world.ts'
 const VIEW_MS = 10
 
 export async function runReports(world: World): Promise<Reports> {
-  const { cluster, clock, users } = world
-  const views = [...world.speakerRoutes].map(async ([node, routes]) => {
-    if (world.nodes.some((it) => it.name === node && !it.isConnected))
-      return { node, view: { unavailable: 'timeout' } }
+  const isReached = (node: string) => world.nodes.every((it) => it.name !== node || it.isConnected)
+  const snapshot = await takeSnapshot(world, isReached)
+  return {
+    status: reportStatus(snapshot),
+    explanations: world.users.services.map(({ name }) => explain(snapshot, name)),
+  }
+}
+
+/** Reads what the plugin reads. `isReached`: returns whether the speaker of a node answers. */
+export async function takeSnapshot(
+  { cluster, clock, speakerRoutes }: Pick<World, 'cluster' | 'clock' | 'speakerRoutes'>,
+  isReached: (node: string) => boolean,
+): Promise<Snapshot> {
+  const views = [...speakerRoutes].map(async ([node, routes]) => {
+    if (!isReached(node)) return { node, view: { unavailable: 'timeout' } }
     const { body } = await routes['/debug/view']()
     return { node, view: parseSpeakerView(JSON.parse(String(body))) }
   })
@@ -29,13 +41,9 @@ export async function runReports(world: World): Promise<Reports> {
     const value = await cluster.list(resource, scopeOf(resource, NAMESPACE))
     return [part, parseSnapshotObjects(part, { value })] as const
   })
-  const snapshot = buildSnapshot(Object.fromEntries(await Promise.all(lists)), {
+  return buildSnapshot(Object.fromEntries(await Promise.all(lists)), {
     namespace: NAMESPACE,
     takenAt: Date.now(),
     views: await Promise.all(views),
   })
-  return {
-    status: reportStatus(snapshot),
-    explanations: users.services.map(({ name }) => explain(snapshot, name)),
-  }
 }
