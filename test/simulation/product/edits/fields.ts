@@ -43,8 +43,11 @@ export const listFields = (): Field[] => [
   ...listAnnotations().filter(({ name }) => !isOfOpenElb(name)),
 ]
 
+/** Leaves out the many fields that exist only so that the objects of OpenELB stay valid. */
 export const listOpenElbFields = (): Field[] => [
-  ...listSchemaFields(schemasOf(OPENELB_RESOURCES)),
+  ...listSchemaFields(schemasOf(OPENELB_RESOURCES)).filter(
+    ({ schema }) => !schema.description?.startsWith('Ignored'),
+  ),
   ...listAnnotations().filter(({ name }) => isOfOpenElb(name)),
 ]
 

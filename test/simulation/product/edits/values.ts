@@ -131,9 +131,7 @@ const LEFT_OUT: readonly (readonly [RegExp, reason: string])[] = [
   [/ bellwether\.io\/dead-nodes$/, 'the programs run without --dead-nodes'],
 ]
 
-/** The schemas of OpenELB have many fields only so that its objects stay valid. */
-export const isEditable = ({ name, schema }: Field): boolean =>
-  !schema.description?.startsWith('Ignored') && !LEFT_OUT.some(([it]) => it.test(name))
+export const isEditable = ({ name }: Field): boolean => !LEFT_OUT.some(([it]) => it.test(name))
 
 /** Their edits change nothing that behavior.ts reads. A fresh start must agree with that. */
 const WITHOUT_EFFECT: readonly (readonly [RegExp, reason: string])[] = [
@@ -152,7 +150,10 @@ const WITHOUT_EFFECT: readonly (readonly [RegExp, reason: string])[] = [
     'the controller writes it again',
   ],
   [/\/release-addresses$/, 'it needs a retained address'],
-  [/\.targetPort$|\.targetRef\.|\/drained-at$/, 'only reports and --dead-nodes read it'],
+  [
+    /\.(targetPort|publishNotReadyAddresses)$|\.targetRef\.|\/drained-at$/,
+    'only reports and --dead-nodes read it',
+  ],
   [/^Community spec\.communities\.0\.name$/, 'an alias that is in use must keep its name'],
 ]
 
