@@ -15,6 +15,8 @@ const DELETING = { deletionTimestamp: '2026-01-02T03:00:00Z', finalizers: [FINAL
 const REMOVE = `remove the finalizer ${FINALIZER} of Service d/holder, which is being deleted, if no controller does it: kubectl -n d edit service holder`
 const ANOTHER = `request another address than ${IP} for Service d/web`
 const ADD = 'add addresses to spec.addresses of IPAddressPool p'
+const OPEN =
+  'only if pool p is meant for this Service, add d to spec.serviceAllocation.namespaces of IPAddressPool p'
 const SHARE = 'give Services d/web and d/holder'
 
 const requesting = (ips: string) => ({ 'metallb.io/loadBalancerIPs': ips })
@@ -49,20 +51,20 @@ const SITUATIONS: readonly (readonly [string, Situation, remedy: string])[] = [
   ['an address of another family', { request: requesting('fd00::1') }, 'request one address of each family in spec.ipFamilies'],
   ['an address in no pool', { request: requesting('10.7.0.1') }, 'request an address of an IPAddressPool for Service d/web, or add 10.7.0.1 to a pool'],
   ['an address of another pool', { request: { ...requesting(IP), ...fromPool('old') } }, 'change metallb.io/address-pool of Service d/web to p, or remove it'],
-  ['an address of a closed pool', { pool: CLOSED, request: requesting(IP) }, 'add d to spec.serviceAllocation.namespaces of IPAddressPool p'],
+  ['an address of a closed pool', { pool: CLOSED, request: requesting(IP) }, `change the request for ${IP} of Service d/web to an address of pool old; ${OPEN}`],
   ['an address that the pool avoids', { pool: { addresses: ['10.0.0.0/30'], avoidBuggyIPs: true }, request: requesting('10.0.0.0') }, 'request another address than 10.0.0.0 for Service d/web, or set spec.avoidBuggyIPs'],
   ['an unusable address', { pool: { addresses: ['127.0.0.0/30'] }, request: requesting('127.0.0.1') }, 'request another address than 127.0.0.1 for Service d/web'],
-  ['a held address', { holder: {}, request: requesting(IP) }, `${ANOTHER}, or request another one for Service d/holder, or delete that Service`],
+  ['a held address', { holder: {}, request: requesting(IP) }, `${ANOTHER}, or request another one for Service d/holder`],
   ['a holder that is being deleted', { holder: { isDeleting: true }, request: requesting(IP) }, `${REMOVE}; otherwise request another address`],
   ['a holder with other ports', { holder: {}, request: requesting(IP), spec: HTTPS }, `${SHARE} the same value of metallb.io/allow-shared-ip to share ${IP};`],
   ['a sharer with the same port', { holder: { annotations: KEY }, request: { ...requesting(IP), ...KEY } }, `${SHARE} different ports to share ${IP};`],
   ['a holder without key and policy', { holder: {}, request: requesting(IP), spec: { ...HTTPS, ...LOCAL } }, `${SHARE} the same value of metallb.io/allow-shared-ip and externalTrafficPolicy Cluster (or Local with the same selector) to share`],
   ['two addresses with two obstacles', { holder: { isDeleting: true }, request: requesting(`${IP},fd00:7::1`), spec: DUAL }, `${REMOVE}; otherwise request another address; request an address of an IPAddressPool for Service d/web, or add fd00:7::1 to a pool`],
   ['an unknown pool', { request: fromPool('q') }, 'change metallb.io/address-pool of Service d/web to an existing pool, or create IPAddressPool "q" '],
-  ['a pool that is closed twice', { pool: { serviceAllocation: SELECTIVE }, request: fromPool('p') }, 'add d to spec.serviceAllocation.namespaces of IPAddressPool p; also change spec.serviceAllocation.serviceSelectors'],
+  ['a pool that is closed twice', { pool: { serviceAllocation: SELECTIVE }, request: fromPool('p') }, `change metallb.io/address-pool of Service d/web to old; ${OPEN}; also change spec.serviceAllocation.serviceSelectors`],
   ['a full pool', { holder: {}, request: fromPool('p') }, `${ADD}, or delete unused Services`],
   ['a full pool whose holder has other ports', { holder: {}, request: fromPool('p'), spec: HTTPS }, `${SHARE} the same value of metallb.io/allow-shared-ip to share ${IP}; otherwise ${ADD}`],
-  ['a full pool whose holder is in another namespace', { holder: { namespace: 'dns' }, request: fromPool('p'), spec: HTTPS }, 'give Services d/web and dns/holder the same value of'],
+  ['a full pool whose holder is in another namespace', { holder: { namespace: 'dns' }, request: fromPool('p'), spec: HTTPS }, `${ADD}; or, if the other team agrees, give Services d/web and dns/holder the same value of`],
   ['a full pool that separates namespaces', { options: { 'bellwether.io/share-within-namespace': 'true' }, holder: { namespace: 'dns' }, request: fromPool('p'), spec: HTTPS }, `${ADD}, or delete unused Services`],
   ['a full pool that retains addresses', { options: { 'bellwether.io/retain-addresses': '1h' }, holder: {}, request: fromPool('p') }, `${ADD}, or delete unused Services and shorten its `],
   ['a pool with only reserved addresses', { options: { 'bellwether.io/reserved-addresses': IP }, request: fromPool('p') }, `${ADD}, or request an address of its bellwether.io/reserved-addresses`],
@@ -188,19 +190,11 @@ test('waiting: a retained address, which the pool can release', async () => {
   assert.deepEqual((await it.addresses())['web'], [IP])
 })
 
-test('waiting: the holder should not be deleted if its address would then be retained', async () => {
-  const options = { 'bellwether.io/retain-addresses': '1d' }
-  const it = await setUp({ options, holder: { namespace: 'other' } })
-  await it.service('web', {}, { annotations: requesting(IP) })
-  const remedy = `${ANOTHER}, or request another one for Service other/holder`
-  assert.deepEqual(await readRemedies(it), [remedy, remedy])
-})
-
 test('waiting: an address in two pools', async () => {
   const it = await setUp({})
   await it.pool('q', { addresses: ['10.0.0.0/30'] })
   await it.service('web', {}, { annotations: requesting(IP) })
-  const remedy = `remove ${IP} from all IPAddressPools but one`
+  const remedy = `${ANOTHER}, or remove ${IP} from all IPAddressPools but one`
   assert.deepEqual(await readRemedies(it), [remedy, remedy])
 })
 
@@ -208,7 +202,7 @@ test('waiting: both families in a cluster with one', async () => {
   const it = await setUp({})
   await it.service('web', { ipFamilyPolicy: 'RequireDualStack' })
   const [warning, explained] = await readRemedies(it)
-  assert.match(warning, /^recreate Service d\/web with an ipFamilyPolicy/)
+  assert.match(warning, /^set spec.ipFamilyPolicy of Service d\/web /)
   assert.equal(explained, warning)
 })
 

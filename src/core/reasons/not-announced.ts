@@ -31,7 +31,7 @@ export const NOT_ANNOUNCED = {
   },
   sharedIPWithServiceSelector: {
     text: 'an L2Advertisement with serviceSelectors cannot announce a shared address',
-    remedy: 'remove the serviceSelectors or the annotation allow-shared-ip',
+    remedy: 'remove the annotation allow-shared-ip, or the serviceSelectors',
   },
   noEndpoints: {
     text: 'no endpoint is ready',

@@ -35,8 +35,9 @@ testExplain([
       ],
     },
     check: 'pools',
-    fix: 'IPAddressPool/first',
-    advice: /^add default to spec\.serviceAllocation\.namespaces of IPAddressPool first$/,
+    fix: 'IPAddressPool',
+    advice:
+      /^create an IPAddressPool for namespace default; only if .*, add default to spec\.serviceAllocation\.namespaces of IPAddressPool first$/,
   },
   {
     name: 'the only pool has autoAssign: false',
@@ -102,8 +103,7 @@ testExplain([
     parts: { services: [pending({ loadBalancerIP: '10.0.0.1' }), other()] },
     check: 'address',
     fix: 'Service/default/web',
-    advice:
-      /^request another address than 10\.0\.0\.1 .* another one for Service default\/other, or /,
+    advice: /^request another address than 10\.0\.0\.1 .* another one for Service default\/other$/,
   },
   {
     name: 'another Service has the requested address, with other ports',
@@ -299,7 +299,8 @@ testExplain([
     },
     check: 'pools',
     fix: 'IPAddressPool/first',
-    advice: /^add default to spec\.serviceAllocation\.namespaces of IPAddressPool first$/,
+    advice:
+      /^correct .* by mistake: add default to spec\.serviceAllocation\.namespaces of IPAddressPool first;/,
   },
 ])
 

@@ -130,7 +130,7 @@ testExplain([
     },
     check: 'advertisement',
     fix: 'L2Advertisement/some',
-    advice: /^change spec\.serviceSelectors of L2Advertisement some to select Service default\/web/,
+    advice: /^give Service default\/web the labels that L2Advertisement some selects, or change /,
     reason: 'noMatchingAdvertisement',
   },
   {
@@ -145,7 +145,7 @@ testExplain([
     },
     check: 'advertisement',
     fix: 'L2Advertisement/some',
-    advice: /^remove spec\.serviceSelectors from L2Advertisement some, or /,
+    advice: /^remove metallb\.io\/allow-shared-ip from Service default\/web, or /,
     reason: 'sharedIPWithServiceSelector',
   },
   {

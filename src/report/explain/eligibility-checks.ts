@@ -149,14 +149,14 @@ export function checkAdvertisement(
     const [ofPool] = advertisementsOfPool(config.l2Advertisements, pool.name)
     if (!ofPool) return error(text, creation, details)
     const object = `L2Advertisement/${ofPool.name}`
-    const remedy: Remedy = `change spec.serviceSelectors of L2Advertisement ${ofPool.name} to select Service ${service.key}`
+    const remedy: Remedy = `give Service ${service.key} the labels that L2Advertisement ${ofPool.name} selects, or change its spec.serviceSelectors`
     return error(text, { object, remedy }, details)
   }
   const selective = advertisements.find((ad) => ad.serviceSelectors.length > 0)
   if (selective && sharingOf(service).key !== '') {
     const object = `L2Advertisement/${selective.name}`
     const text = `${selective.name}: ${NOT_ANNOUNCED.sharedIPWithServiceSelector.text}`
-    const remedy: Remedy = `remove spec.serviceSelectors from L2Advertisement ${selective.name}, or metallb.io/allow-shared-ip from Service ${service.key}`
+    const remedy: Remedy = `remove metallb.io/allow-shared-ip from Service ${service.key}, or spec.serviceSelectors from L2Advertisement ${selective.name}`
     return error(text, { object, remedy })
   }
   if (withoutLayer2 && !isAdvertisedByBgp(service, withoutLayer2, bgp.advertisements)) {

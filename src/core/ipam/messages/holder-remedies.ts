@@ -17,12 +17,24 @@ export function removeFinalizers(key: string, finalizers: readonly string[]): Re
   return `remove the ${what} of Service ${key}, which is being deleted, if no controller does it: kubectl -n ${namespace} edit service ${name}`
 }
 
+export interface HolderFix extends Fix {
+  /** It changes a Service in another namespace that has not agreed to share its address. */
+  readonly needsOtherTeam: boolean
+}
+
+/** Returns both remedies. That which needs another team comes last. */
+export const withAlternative = ({ object, remedy, needsOtherTeam }: HolderFix, other: Fix): Fix =>
+  needsOtherTeam
+    ? { ...other, remedy: `${other.remedy}; or, if the other team agrees, ${remedy}` }
+    : { object, remedy: `${remedy}; otherwise ${other.remedy}` }
+
 /** Returns undefined if the holder stays, and the two are not meant to share the address. */
-export function fixHolder(service: Service, ip: Ip, holder: Claimant): Fix | undefined {
+export function fixHolder(service: Service, ip: Ip, holder: Claimant): HolderFix | undefined {
   const { pendingFinalizers, retainedUntil } = holder
+  const isOwn = namespaceOf(holder.service) === service.namespace
   if (pendingFinalizers) {
     const remedy = removeFinalizers(holder.service, pendingFinalizers)
-    return { object: `Service/${holder.service}`, remedy }
+    return { object: `Service/${holder.service}`, remedy, needsOtherTeam: !isOwn }
   }
   if (retainedUntil !== undefined) return undefined
   const claimant = claimantOf(service)
@@ -30,15 +42,15 @@ export function fixHolder(service: Service, ip: Ip, holder: Claimant): Fix | und
   const hasCommonPort = commonPorts(own.ports, other.ports).length > 0
   // With the same port and no key, one Service rather replaces the other.
   if (hasCommonPort && searchSharingOf(own).key === '') return undefined
-  const isLocalAllowed = namespaceOf(holder.service) === service.namespace
+  const hasSameKey = own.key !== '' && own.key === other.key
   const changes = [
-    (own.key === '' || own.key !== other.key) && `the same value of ${ALLOW_SHARED_IP}`,
+    !hasSameKey && `the same value of ${ALLOW_SHARED_IP}`,
     hasCommonPort && 'different ports',
     (own.backend !== other.backend || podConflict(holder, claimant) !== undefined) &&
-      `externalTrafficPolicy Cluster${isLocalAllowed ? ' (or Local with the same selector)' : ''}`,
+      `externalTrafficPolicy Cluster${isOwn ? ' (or Local with the same selector)' : ''}`,
   ].filter((it) => it !== false)
   const remedy: Remedy = `give Services ${service.key} and ${holder.service} ${changes.join(' and ')} to share ${formatIp(ip)}`
-  return { object: `Service/${service.key}`, remedy }
+  return { object: `Service/${service.key}`, remedy, needsOtherTeam: !isOwn && !hasSameKey }
 }
 
 /** A larger pool is meant to give each Service its own address. */
@@ -50,7 +62,7 @@ export function offerSharing(
   service: Service,
   pool: Pool,
   families: readonly Family[],
-): Fix | undefined {
+): HolderFix | undefined {
   const ranges = pool.ranges.filter(({ family }) => family === families[0])
   const size = ranges.reduce((sum, { first, last }) => sum + last - first + 1n, 0n)
   // A Service with several addresses of a family shares none.

@@ -7,18 +7,13 @@ import {
   RESERVED_ADDRESSES,
   readAnnotation,
 } from '../../config/annotations.ts'
-import { anySelectorMatches } from '../../config/label-selector.ts'
 import type { Pool, Service } from '../../config/model.ts'
 import { quote } from '../../event-message.ts'
 import type { Family, Ip } from '../../net/ip.ts'
 import type { Fix, Remedy } from '../../reasons/advice.ts'
-import {
-  checkAccess,
-  checkAutoAssign,
-  checkServiceAllocation,
-  listNamedPools,
-} from '../pools/candidate-pools.ts'
-import { fixHolder, offerSharing } from './holder-remedies.ts'
+import { checkAutoAssign, listNamedPools } from '../pools/candidate-pools.ts'
+import { fixClosedPool, hasAddressOf, listOpenings } from './closed-pools.ts'
+import { fixHolder, offerSharing, withAlternative } from './holder-remedies.ts'
 import type { ReadonlyLedger } from '../ledger/ledger.ts'
 import { claimantOf, findKnownHolder } from '../ledger/sharing-conflicts.ts'
 import { namespaceOf, searchSharingOf } from '../ledger/sharing.ts'
@@ -50,7 +45,7 @@ const ofPool = ({ name }: Pool, remedy: Remedy): Fix => ({
   remedy,
 })
 
-/** No pool may serve the Service. Chooses the one that needs the fewest changes. */
+/** No pool may serve the Service. Chooses the one that needs the fewest changes, and that of another team last. */
 export function fixNoPool(
   ledger: ReadonlyLedger,
   waiting: WaitingService,
@@ -77,60 +72,40 @@ export function fixNoPool(
     .toSorted(byName)
     .map((pool) => {
       const lacking = families.filter((family) => !hasRoom(pool, family))
-      const access = listAccessFixes(ledger, service, pool, requestedPool !== undefined)
-      const room = lacking.length > 0 ? [ofPool(pool, addAddresses(ledger, pool, lacking))] : []
-      return [...access, ...room]
+      const openings = listOpenings(ledger, service, pool, requested !== undefined)
+      const request = requested ? [] : requestPool(service, pool)
+      const room = lacking.length > 0 ? [addAddresses(ledger, pool, lacking)] : []
+      const isOthers = openings.length > 0 && !hasAddressOf(ledger, service, pool)
+      // The owner of a Service can change it without an administrator.
+      const weight = request.length + 2 * (openings.length + room.length)
+      return {
+        pool,
+        openings,
+        request,
+        steps: [...openings, ...request, ...room],
+        isOthers,
+        weight,
+      }
     })
-  // The owner of a Service can change it without an administrator.
-  const weigh = (fixes: readonly Fix[]) =>
-    fixes.length + fixes.filter(({ object }) => !object.startsWith('Service/')).length
-  const [best = []] = options.sort((a, b) => weigh(a) - weigh(b))
-  if (options.length === 0 && ledger.pools.byName.size > 0) {
+  const [best] = options.sort(
+    (a, b) => Number(a.isOthers) - Number(b.isOthers) || a.weight - b.weight,
+  )
+  if (!best && ledger.pools.byName.size > 0) {
     const remedy: Remedy = `create an IPAddressPool for namespace ${service.namespace}, or change spec.serviceAllocation of one to select Service ${service.key}`
     return { object: 'IPAddressPool', remedy }
   }
-  return joinFixes(best) ?? fixMissingPools(service)
+  if (!best || best.steps.length === 0) return fixMissingPools(service)
+  const { pool, openings, request, steps } = best
+  if (openings.length > 0) return fixClosedPool(ledger, service, pool, steps, requested && 'pool')
+  const remedy = steps.join('; also ') as Remedy
+  return request.length > 0 ? remedy : ofPool(pool, remedy)
 }
 
-/** The Service requests an address of a pool that is closed to it. */
-export const fixClosedPool = (
-  ledger: ReadonlyLedger,
-  service: Service,
-  pool: Pool,
-): Fix | undefined => joinFixes(listAccessFixes(ledger, service, pool, true))
-
-/** All of the changes are needed. */
-const joinFixes = ([first, ...others]: readonly Fix[]): Fix | undefined =>
-  first &&
-  others.reduce((all, it) => ({ ...all, remedy: `${all.remedy}; also ${it.remedy}` }), first)
-
-function listAccessFixes(
-  ledger: ReadonlyLedger,
-  service: Service,
-  pool: Pool,
-  isRequested: boolean,
-): Fix[] {
-  const { key, namespace, labels } = service
-  const { name, eip, serviceAllocation } = pool
-  const check = isRequested ? checkAccess : checkServiceAllocation
-  const rejection = check(pool, service, ledger.pools.labelsOf(service))
-  const fixes: Fix[] = []
-  const add = (remedy: Remedy) => fixes.push(ofPool(pool, remedy))
-  if (eip?.disabled) add(`set spec.disable of the Eip of pool ${name} to false`)
-  if (!isRequested && checkAutoAssign(pool, service)) {
-    const other = eip ? '' : `, or set spec.autoAssign of IPAddressPool ${name} to true`
-    const remedy: Remedy = `annotate Service ${key} with ${ADDRESS_POOL}: ${name}${other}`
-    fixes.push({ object: `Service/${key}`, remedy })
-  }
-  if (rejection?.cause === 'namespace') {
-    add(`add ${namespace} to spec.serviceAllocation.namespaces of IPAddressPool ${name}`)
-  }
-  if (rejection && !anySelectorMatches(serviceAllocation?.serviceSelectors ?? [], labels)) {
-    add(
-      `change spec.serviceAllocation.serviceSelectors of IPAddressPool ${name} to select Service ${key}`,
-    )
-  }
-  return fixes
+/** Returns the step that a pool needs which gives addresses only on request. */
+function requestPool(service: Service, pool: Pool): Remedy[] {
+  if (!checkAutoAssign(pool, service)) return []
+  const other = pool.eip ? '' : `, or set spec.autoAssign of IPAddressPool ${pool.name} to true`
+  return [`annotate Service ${service.key} with ${ADDRESS_POOL}: ${pool.name}${other}`]
 }
 
 /** The pool may serve the Service, but has no address of these families for it. */
@@ -156,12 +131,12 @@ export function fixShortage(
   for (const ip of held.filter(isWanted).slice(0, MAX_HELD_ADDRESSES)) {
     const holder = findKnownHolder(ledger, ip, claimant, 'any')
     const fix = holder && fixHolder(service, ip, holder)
-    if (fix) return { ...fix, remedy: `${fix.remedy}; otherwise ${add}` }
+    if (fix) return withAlternative(fix, ofPool(pool, add))
   }
   const counts = families.map((family) => ledger.pools.addresses.count(pool.name, family))
   if (counts.some(({ total }) => total === 0n)) return ofPool(pool, add)
   const sharing = offerSharing(ledger, service, pool, families)
-  if (sharing) return { ...sharing, remedy: `${sharing.remedy}; otherwise ${add}` }
+  if (sharing) return withAlternative(sharing, ofPool(pool, add))
   const hasReserved =
     ledger.pools.reserved(pool.name).length > 0 && counts.every(({ total, inUse }) => total > inUse)
   const other = hasReserved

@@ -8,11 +8,11 @@ import { formatIp } from '../../net/ip.ts'
 import type { Family, Ip } from '../../net/ip.ts'
 import { joinRemedies } from '../../reasons/advice.ts'
 import type { Fix, Remedy } from '../../reasons/advice.ts'
-import { fixHolder } from './holder-remedies.ts'
+import { fixClosedPool, listOpenings } from './closed-pools.ts'
+import { fixHolder, withAlternative } from './holder-remedies.ts'
 import type { ReadonlyLedger } from '../ledger/ledger.ts'
-import { fixClosedPool, fixMissingPools, fixNoPool, fixShortage } from './pool-remedies.ts'
+import { fixMissingPools, fixNoPool, fixShortage } from './pool-remedies.ts'
 import type { WaitingService } from './pool-remedies.ts'
-import { namespaceOf } from '../ledger/sharing.ts'
 import { claimantOf, findKnownHolder } from '../ledger/sharing-conflicts.ts'
 
 /** Each reason for which the allocator refuses a Service. */
@@ -63,14 +63,17 @@ function fixObstacle(
     case 'otherFamilies':
       return `request one address of each family in spec.ipFamilies of ${it}, or change its ipFamilyPolicy`
     case 'clusterIPs':
-      return `recreate ${it} with an ipFamilyPolicy that the Service CIDRs of the cluster allow`
+      return `set spec.ipFamilyPolicy of ${it} to a value that the Service CIDRs of the cluster allow; if the API server refuses that, recreate it`
     case 'twoPools':
       return `request addresses of one pool for ${it}, or wait until all speakers run this release`
     case 'inNoPool':
       if (ledger.pools.byName.size === 0) return fixMissingPools(service)
       return `request an address of an IPAddressPool for ${it}, or add ${ip} to a pool`
     case 'inSeveralPools':
-      return { object: 'IPAddressPool', remedy: `remove ${ip} from all IPAddressPools but one` }
+      return {
+        object: 'IPAddressPool',
+        remedy: `${another}, or remove ${ip} from all IPAddressPools but one`,
+      }
     case 'unusable':
       return another
     case 'gatewayPort':
@@ -79,8 +82,11 @@ function fixObstacle(
       return fixHeld(ledger, service, obstacle.ip, another)
     case 'otherPool':
       return `change ${ADDRESS_POOL} of ${it} to ${obstacle.pool.name}, or remove it`
-    case 'closedPool':
-      return fixClosedPool(ledger, service, obstacle.pool) ?? another
+    case 'closedPool': {
+      const steps = listOpenings(ledger, service, obstacle.pool, true)
+      if (steps.length === 0) return another
+      return fixClosedPool(ledger, service, obstacle.pool, steps, obstacle.ip)
+    }
     case 'buggyIp':
       return `${another}, or set spec.avoidBuggyIPs of IPAddressPool ${obstacle.pool.name} to false`
     case 'noAddress': {
@@ -98,12 +104,11 @@ function fixHeld(ledger: ReadonlyLedger, service: Service, ip: Ip, another: Reme
   const holder = findKnownHolder(ledger, ip, claimantOf(service), 'requested')
   if (!holder) return another
   const fix = fixHolder(service, ip, holder)
-  if (fix) return { ...fix, remedy: `${fix.remedy}; otherwise request another address` }
+  const remedy = fix?.needsOtherTeam ? another : 'request another address'
+  if (fix) return withAlternative(fix, { object: `Service/${service.key}`, remedy })
   const pool = ledger.pools.poolOf([ip])?.name ?? ''
   if (holder.retainedUntil !== undefined)
     return `${another}, or add ${formatIp(ip)} to the annotation ${RELEASE_ADDRESSES} of IPAddressPool ${pool}`
-  // The holder keeps the address also without a request for it, and its pool may retain it for the other namespace.
-  const isRetained =
-    ledger.pools.retainMs(pool) !== undefined && namespaceOf(holder.service) !== service.namespace
-  return `${another}, or request another one for Service ${holder.service}${isRetained ? '' : ', or delete that Service'}`
+  // The holder keeps the address also without a request for it. After its deletion, the pool might retain the address.
+  return `${another}, or request another one for Service ${holder.service}`
 }
