@@ -419,7 +419,7 @@ test('election/vip-owners: a node that was cut off knows of no outage', () => {
   b.reports.takeCompletedTakeovers(0, 0)
   b.update(stable('b'), 6000)
   assert.deepEqual(b.reports.takeCompletedTakeovers(6000, 9000), [
-    { cause: 'unknown', since: 9000 },
+    { cause: 'unknown', wasCutOff: true, since: 9000 },
   ])
 })
 

@@ -3,15 +3,15 @@ import { formatIp } from '../net/ip.ts'
 import type { ServiceProblem } from '../reasons/service-problems.ts'
 import type { ConvergeResult } from './decision/converge.ts'
 
-/** `lastPool`: that of the last address that the LoadBalancer has had. */
+/** `lastPool`: that of the last address that the LoadBalancer has had since its creation. */
 export function findAddressProblems(
   service: string,
-  { ips, pool, record, displacedFrom, events }: ConvergeResult,
+  { ips, pool, displacedFrom, events }: ConvergeResult,
   lastPool: string | undefined,
 ): ServiceProblem[] {
   const lost = displacedFrom.map(formatIp)
   if (ips.length === 0) {
-    if (record === undefined) return [{ service, reason: 'pending' }]
+    if (lost.length === 0 && lastPool === undefined) return [{ service, reason: 'pending' }]
     const problem = { service, reason: 'addressLost', pool: lastPool } as const
     return lost.length > 0 ? lost.map((ip) => ({ ...problem, ip })) : [problem]
   }

@@ -2,11 +2,11 @@
  * Why clients do not reach an address of a Service, or why it lacks one. The metric `bellwether_service_problem` exports them, and
  * the alerts follow from it. docs/reference/metrics.md is generated from the texts.
  */
-import type { NoCandidateReason } from '../election/candidates/eligibility.ts'
+import type { NOT_ANNOUNCED } from './not-announced.ts'
 
 /** Those that not-announced.ts lacks. */
 export const SERVICE_PROBLEMS = {
-  pending: 'the Service has never had an address',
+  pending: 'the Service has had no address since it was created',
   addressLost: 'it has had an address, and now has none',
   displaced: 'it works with other addresses, and would return to this one',
   requestNotMet: 'it keeps its address, because it cannot get what it requests',
@@ -18,12 +18,7 @@ export const SERVICE_PROBLEMS = {
   addressConflict: 'another host uses the address',
 } as const
 
-export type ServiceProblemReason =
-  | keyof typeof SERVICE_PROBLEMS
-  | NoCandidateReason
-  | 'noCandidateAlive'
-  | 'noEndpointOnOwner'
-  | 'noBgpRoute'
+export type ServiceProblemReason = keyof typeof SERVICE_PROBLEMS | keyof typeof NOT_ANNOUNCED
 
 export interface ServiceProblem {
   /** `namespace/name`. */

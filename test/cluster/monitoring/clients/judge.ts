@@ -40,9 +40,11 @@ export function judge(moments: readonly Moment[]): string[] {
 
 const since = (past: readonly Moment[], ms: number): Moment[] => past.slice(-1 - ms / SCRAPE_MS)
 
-/** By name: clients also depend on a Service that was deleted and created again. */
-const hasAnswered = (past: readonly Moment[], key: string): boolean =>
-  past.some(({ services }) => services.get(key)?.answering.length)
+/** Without `uid`, also a deleted Service of that name counts: one that is created again may page, but need not. */
+const hasAnswered = (past: readonly Moment[], key: string, uid?: string): boolean =>
+  past
+    .flatMap(({ services }) => services.get(key) ?? [])
+    .some((it) => it.answering.length > 0 && it.uid === (uid ?? it.uid))
 
 function* findSilentOutages(now: Moment, past: readonly Moment[]) {
   const pages = now.alerts.filter(isOurPage)
@@ -57,7 +59,7 @@ function* findSilentOutages(now: Moment, past: readonly Moment[]) {
     const isNamed = pages.some(
       (it) => it['service'] === key && key.startsWith(`${it['namespace']}/`),
     )
-    if (isDown && hasAnswered(past, key) && !isNamed) yield `no page for ${key}`
+    if (isDown && hasAnswered(past, key, service.uid) && !isNamed) yield `no page for ${key}`
   }
 }
 

@@ -34,6 +34,7 @@ export interface Simulation {
 
 /** A Service of type LoadBalancer. */
 export interface SeenService {
+  readonly uid: string | undefined
   /** Another controller assigns its address. */
   readonly hasClass: boolean
   readonly hasPods: boolean
@@ -123,7 +124,13 @@ export class Recorder {
         const own = ips.filter((ip) => hasPods && answering.includes(ip))
         return [
           keyOf(it),
-          { hasClass: !!specOf(it).loadBalancerClass, hasPods, ips, answering: own },
+          {
+            uid: it.metadata.uid,
+            hasClass: !!specOf(it).loadBalancerClass,
+            hasPods,
+            ips,
+            answering: own,
+          },
         ]
       }),
     )
