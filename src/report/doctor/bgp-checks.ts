@@ -50,7 +50,7 @@ function checkEdits({ sessions, snapshot }: SnapshotIndex): Finding[] {
         )
       : warning(
           `an edit of BGPPeer/${peer} is not in force yet on ${waiting}${turn ? `; ${turn} has the turn` : ''}`,
-          'wait until the controller has given each node its turn: docs/bgp-failures.md#changes-of-the-configuration',
+          'wait until the controller has given each node its turn, or see the error of its session: docs/bgp-failures.md#changes-of-the-configuration',
         )
   })
 }

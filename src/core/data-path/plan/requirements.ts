@@ -107,7 +107,8 @@ export function explainNoAllNodes(
   if (waiting.length > 0) {
     return {
       text: `only the owner serves ${formatList(waiting)}: all nodes already serve ${MAX_ALL_NODES_ADDRESSES} other addresses, which is the limit`,
-      remedy: 'set the annotation bellwether.io/all-nodes of other Services to false',
+      remedy:
+        'set the annotation bellwether.io/all-nodes of this Service to false, or ask for that on Services that do not need it',
     }
   }
   const cause = causes.includes('firewall') ? 'firewall' : (causes[0] ?? 'forwarding')
