@@ -213,10 +213,22 @@ test('helm: renders the alerts according to the values', async () => {
     /_in_use_total\{pool!~"lab\.\*"\}\) >= .*_total\{pool!~"lab\.\*"\}\)$/,
   )
   assert.deepEqual(exhausted?.labels, { severity: 'critical', team: 'net' })
-  assert.match(usage?.expr ?? '', /> 60$/)
+  assert.match(usage?.expr ?? '', /> 60 < 100$/)
   assert.deepEqual(usage?.labels, { severity: 'info' })
   assert.equal(bellwether?.name, 'bellwether.rules')
   assert.equal(extra?.rules[0]?.alert, 'Mine')
+})
+
+test('helm: without the alert for a full pool, those of its usage go on at 100%', async () => {
+  const prometheusRule = { enabled: true, addressPoolExhausted: { enabled: false } }
+  assert.match(await template({ prometheus: { prometheusRule } }), /\* 100 > 95\n/)
+})
+
+test('helm: the relabelings of a user come after that of the node', async () => {
+  const monitor = objectsOf(await template(monitors)).get(
+    'PodMonitor metallb-system/speaker-monitor',
+  )
+  assert.match(JSON.stringify(monitor), /"targetLabel":"node"\},\{"action":"labeldrop"/)
 })
 
 for (const [what, values, message] of [
