@@ -171,18 +171,3 @@ test('displaced: a restored Service returns to the address of its backup', async
   await it.service('web', {}, { annotations })
   await expectAddresses(it, { web: ['192.0.2.10'] })
 })
-
-test('displaced: a Service that is created again joins those of its key when its copy frees the port', async () => {
-  const it = await startController({ lan: [LAN] })
-  const onPort = (port: number) => ({ ports: [{ protocol: 'TCP', port }] })
-  await it.service('dns', onPort(53), SHARED)
-  await it.service('web', onPort(80), SHARED)
-  await expectAddresses(it, { dns: ['192.0.2.10'], web: ['192.0.2.10'] })
-  await it.deleteService('web')
-  await it.service('copy', onPort(80), SHARED)
-  await it.waitUntilIdle()
-  await it.service('web', onPort(80), SHARED)
-  await expectAddresses(it, { copy: ['192.0.2.10'], dns: ['192.0.2.10'], web: ['192.0.2.11'] })
-  await it.deleteService('copy')
-  await expectAddresses(it, { dns: ['192.0.2.10'], web: ['192.0.2.10'] })
-})

@@ -29,7 +29,6 @@ import {
   withoutIps,
 } from '../history/former-addresses.ts'
 import type { AddressRecord } from '../history/former-addresses.ts'
-import { commonPorts, searchSharingOf, sharingOf } from '../ledger/sharing.ts'
 
 const storedRecord = z.object({
   service: z.string(),
@@ -83,17 +82,7 @@ export function recordOf(
   const accepted = findAccepted(allocator, service)
   if (accepted) return withOwn(record, accepted)
   const former = record.own.length === 0 ? allocator.deleted.get(service.key) : undefined
-  if (!former) return record
-  const own = former.filter((ip) => isPortTakenByKey(allocator, service, ip)).slice(0, MAX_OWN)
-  return { ...record, own, former: withoutIps(former, own) }
-}
-
-/** Returns whether a Service with its sharing key, such as a renamed copy, has one of its ports there. The key asks for that address. */
-function isPortTakenByKey({ ledger }: ReadonlyAllocator, service: Service, ip: Ip): boolean {
-  const { key, ports } = searchSharingOf(sharingOf(service))
-  const sharers = key === '' ? [] : [...ledger.holders(ip)].filter((it) => it.sharing.key === key)
-  const rivals = sharers.filter((it) => commonPorts(it.sharing.ports, ports).length > 0)
-  return rivals.some((it) => it.service !== service.key) && rivals.length < sharers.length
+  return former ? { ...record, former } : record
 }
 
 /** Returns the addresses of the Service if its annotation accepts exactly these. */
