@@ -11,15 +11,17 @@
 import type { Turn } from '../config/crd/bgp-peer.ts'
 import type { Family } from '../net/ip.ts'
 import { formatTime } from '../rfc3339.ts'
+import { lacksFamily } from './carried-routes.ts'
 import { hasOtherTimers, needsReconnect } from './peer-settings.ts'
 import type { PeerSettings } from './peer-settings.ts'
 import type { PeerRoutes } from './route-table.ts'
+import type { SessionStatus } from './session-view.ts'
 
 export interface PeerEditFacts {
   /** As the objects have them. */
   readonly wanted: readonly PeerSettings[]
-  /** The Unix time in ms at which each established session began, by name of the BGPPeer. */
-  readonly established: ReadonlyMap<string, number>
+  /** The established sessions, by name of the BGPPeer. */
+  readonly established: ReadonlyMap<string, Pick<SessionStatus, 'since' | 'problems'>>
   /** Those of this node, by name of the BGPPeer. A turn serves one session: the controller may already have passed it on. */
   readonly turns: ReadonlyMap<string, Turn>
   /** For the settings in force. Undefined: not computed yet. */
@@ -33,25 +35,33 @@ export const applyEdits = (
 ): PeerSettings[] =>
   facts.wanted.map((peer) => {
     const old = inForce.find(({ name }) => name === peer.name)
-    const since = facts.established.get(peer.name)
+    const since = facts.established.get(peer.name)?.since
     if (!old || since === undefined || !canEndSession(old, peer)) return peer
     const hasTurn = facts.turns.get(peer.name)?.sessionSince === formatTime(since)
-    return hasTurn && findLostFamily(old, facts) === undefined ? peer : old
+    return hasTurn && findLostFamily(old, inForce, facts) === undefined ? peer : old
   })
 
-/** Returns a family whose routes the session has, and no established one would have with the wanted settings. */
-export const findLostFamily = (
-  { name, families }: PeerSettings,
+/** Returns a family whose routes the router has from this session, and none would have with the wanted settings. */
+export function findLostFamily(
+  peer: PeerSettings,
+  inForce: readonly PeerSettings[],
   { wanted, established, routes }: PeerEditFacts,
-): Family | undefined =>
-  families.find(
-    (family) =>
-      !wanted.some((it) => established.has(it.name) && it.families.includes(family)) &&
+): Family | undefined {
+  return peer.families.find((family) => {
+    const sends = (name: string) =>
+      established.get(name)?.problems.every((it) => !it.includes(lacksFamily(family))) &&
       routes
         ?.get(name)
         ?.values()
-        .some(({ prefix }) => prefix.family === family),
-  )
+        .some(({ prefix }) => prefix.family === family)
+    // The routes of a session that gains the family are not known yet.
+    const gains = (name: string) =>
+      established.has(name) &&
+      !inForce.some((it) => it.name === name && it.families.includes(family))
+    const keepers = wanted.filter(({ families }) => families.includes(family))
+    return sends(peer.name) && !keepers.some(({ name }) => sends(name) || gains(name))
+  })
+}
 
 /** Some routers end the session when BFD starts, ends or changes its port. New intervals apply within a BFD session. */
 const canEndSession = (a: PeerSettings, b: PeerSettings): boolean =>

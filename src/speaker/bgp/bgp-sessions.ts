@@ -139,7 +139,7 @@ export class BgpSessions implements BgpBackend {
     const i = this.#peers.findIndex(({ name }) => name === session.peer)
     const peer = this.#peers[i]
     if (!peer || peer === this.#facts.wanted[i]) return session
-    const family = findLostFamily(peer, this.#facts)
+    const family = findLostFamily(peer, this.#peers, this.#facts)
     const problem = `an edit waits, since it would withdraw the IPv${family} routes: take it back, or see docs/bgp-failures.md#changes-of-the-configuration`
     return {
       ...session,
@@ -202,7 +202,7 @@ export class BgpSessions implements BgpBackend {
         this.#startWait.endWithin(SESSIONS_TIMEOUT_MS)
         const up = message.sessions.filter(({ state }) => state === 'established')
         for (const { peer } of up) this.#established.add(peer)
-        this.#applyEdits({ established: new Map(up.map(({ peer, since }) => [peer, since])) })
+        this.#applyEdits({ established: new Map(up.map((it) => [it.peer, it])) })
         return onSessions(message.sessions.map((it) => this.#markOutdated(it)))
       }
       case 'view':
