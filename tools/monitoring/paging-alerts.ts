@@ -18,6 +18,8 @@ const UNUSED = 'bellwether:service_problem_since_creation'
 const OUTAGE = 'bellwether:service_outage'
 
 const WAS_ANNOUNCED = `max_over_time(${ANNOUNCED}[10m])`
+/** Shorter, so that an address that has been announced since does not count. */
+const WAS_UNUSED = `max_over_time(${UNUSED}[9m])`
 
 /**
  * Addresses that have had a problem from their beginning, so that no client depends on them. Only Prometheus can know that after a
@@ -25,13 +27,14 @@ const WAS_ANNOUNCED = `max_over_time(${ANNOUNCED}[10m])`
  * address pages.
  */
 const UNUSED_ADDRESSES = [
-  `max by (service, ip) (${PROBLEM})`,
-  `and on (service) (max_over_time(${UNUSED}[5m]) or (`,
+  `max by (service, ip) ((${PROBLEM}{ip!=""} and on (service, ip) ${WAS_UNUSED}) or (`,
+  // Its Service has had no clients so far, or Prometheus sees the problem begin.
+  `${PROBLEM} and on (service) (${WAS_UNUSED} or (`,
   `${PROBLEM} unless on (service) max_over_time(${PROBLEM}[10m] offset 1m)`,
   'and on () bellwether_thread_responding offset 4m))',
-  `unless on (service, ip) ${WAS_ANNOUNCED}`,
   // A Service that has had to move to this address has clients.
-  `unless on (service) (${WAS_ANNOUNCED} unless on (service) ${ANNOUNCED})`,
+  `unless on (service) (${WAS_ANNOUNCED} unless on (service) ${ANNOUNCED})))`,
+  `unless on (service, ip) (${WAS_ANNOUNCED} or max_over_time(${OUTAGE}[9m]))`,
 ].join(' ')
 
 /** In the order of their evaluation. */

@@ -7,6 +7,11 @@
 {{- $groups := list }}
 {{- range $group := $object.spec.groups }}
 {{- if eq $group.name "bellwether.rules" }}
+{{- $rules := list }}
+{{- range $group.rules }}
+{{- if or $.Values.speaker.enabled (ne (get . "alert") "BellwetherNoSpeaker") }}{{- $rules = append $rules . }}{{- end }}
+{{- end }}
+{{- $_ := set $group "rules" $rules }}
 {{- if $values.bellwether.enabled }}{{- $groups = append $groups $group }}{{- end }}
 {{- else }}
 {{- $rules := list }}

@@ -19,7 +19,13 @@ export interface ProblemSources {
   readonly node: string
   readonly table: Pick<
     CandidateTable,
-    'keys' | 'find' | 'serviceOf' | 'addressesOf' | 'candidatesOf' | 'noCandidateReasonOf'
+    | 'keys'
+    | 'find'
+    | 'isOurs'
+    | 'serviceOf'
+    | 'addressesOf'
+    | 'candidatesOf'
+    | 'noCandidateReasonOf'
   >
   readonly owners: Pick<ReportedOwners, 'ofService'>
   readonly unannounced: Pick<UnannouncedServices, 'isReporter'>
@@ -52,8 +58,9 @@ function findOfService(sources: ProblemSources, service: string): ServiceProblem
   const isReporter = !isComplete && unannounced.isReporter(service)
   // The usual case in a large cluster.
   if (!isReporter && !owners.some(({ owner }) => owner === node)) return []
-  const { endpoints } = table.find(service) ?? {}
-  if (!endpoints) return []
+  const found = table.find(service)
+  if (!found || (count === 0 && !table.isOurs(found.service))) return []
+  const { endpoints } = found
   // The controller reports the missing address, but does not know whether there are pods for it.
   if (count === 0)
     return endpoints.some((it) => it.serving) ? [] : [{ service, reason: 'noEndpoints' }]

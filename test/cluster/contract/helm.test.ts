@@ -224,6 +224,13 @@ test('helm: without the alert for a full pool, those of its usage go on at 100%'
   assert.match(await template({ prometheus: { prometheusRule } }), /\* 100 > 95\n/)
 })
 
+test('helm: only an installation with speakers pages for their absence', async () => {
+  const prometheus = { prometheusRule: { enabled: true } }
+  assert.match(await template({ prometheus }), /BellwetherNoSpeaker/)
+  const without = await template({ prometheus, speaker: { enabled: false } })
+  assert.doesNotMatch(without, /BellwetherNoSpeaker/)
+})
+
 test('helm: the relabelings of a user come after that of the node', async () => {
   const monitor = objectsOf(await template(monitors)).get(
     'PodMonitor metallb-system/speaker-monitor',

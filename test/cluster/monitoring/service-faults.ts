@@ -10,6 +10,11 @@ const PAGE = {
   labels: { ...SERVICE, ...NO_INTERFACE },
   message: `clients do not reach default/a at ${ip}: noInterface, pool ipv4`,
 }
+const NEVER_ANNOUNCED = {
+  alert: 'BellwetherServiceProblem',
+  labels: { ...PAGE.labels, severity: 'warning' },
+  message: `default/a at ${ip}: noInterface, pool ipv4`,
+}
 
 /** Returns the changes for one series of each thread of each speaker. */
 const threads = (values: string | undefined) =>
@@ -33,13 +38,37 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     name: 'a new address has never been announced',
     changes: { [announced(ip, 1)]: undefined, [problem(NO_INTERFACE)]: '_x10 1+0x600' },
     at: '70m',
+    firing: [NEVER_ANNOUNCED],
+  },
+  {
+    name: 'one address fails while a request of its Service is not met',
+    changes: {
+      [announced('fd00::1', 1)]: constant(1),
+      [announced('172.18.0.11', 2)]: undefined,
+      [announced(ip, 1)]: '1+0x19 stale',
+      [problem({ reason: 'requestNotMet' })]: '_x10 1+0x600',
+      [problem(NO_INTERFACE)]: '_x20 1+0x600',
+    },
+    at: '50m',
     firing: [
+      PAGE,
       {
         alert: 'BellwetherServiceProblem',
-        labels: { ...PAGE.labels, severity: 'warning' },
-        message: `default/a at ${ip}: noInterface, pool ipv4`,
+        labels: { ...SERVICE, reason: 'requestNotMet', severity: 'warning' },
+        message: 'default/a: requestNotMet',
       },
     ],
+  },
+  {
+    name: 'a second address has never been announced, and the pods pause for 12 minutes',
+    changes: {
+      [announced('172.18.0.11', 2)]: '1+0x29 stale _x11 1+0x600',
+      [announced(ip, 1)]: undefined,
+      [problem(NO_INTERFACE)]: '_x10 1+0x19 stale _x11 1+0x600',
+      [problem({ ip, reason: 'noEndpoints' })]: '_x30 1+0x11 stale',
+    },
+    at: '60m',
+    firing: [NEVER_ANNOUNCED],
   },
   {
     name: 'an address is not announced after the whole cluster was off for an hour',

@@ -27,9 +27,13 @@ const hasSpeaker = ({ scrape }: Moment): boolean =>
 
 /** Returns each violation once. */
 export function judge(moments: readonly Moment[]): string[] {
+  // Routes that only a held edit of a BGPPeer keeps end with the next restart of the router.
+  const isHeld = moments.some(({ snapshot }) =>
+    JSON.stringify(snapshot?.configurationStates ?? []).includes('an edit waits'),
+  )
   const found = moments.flatMap((now, i) => {
     const past = moments.slice(0, i + 1)
-    const violations = [...findSilentOutages(now, past), ...findFalsePages(now, past)]
+    const violations = [...findSilentOutages(now, past), ...findFalsePages(now, past, isHeld)]
     if (now.snapshot) violations.push(...findDisagreements(now, now.snapshot))
     return violations.map((text) => ({ text, at: now.at }))
   })
@@ -63,8 +67,9 @@ function* findSilentOutages(now: Moment, past: readonly Moment[]) {
   }
 }
 
-function* findFalsePages(now: Moment, past: readonly Moment[]) {
+function* findFalsePages(now: Moment, past: readonly Moment[], isHeld: boolean) {
   for (const page of now.alerts.filter(isOurPage)) {
+    if (isHeld && page['reason'] === 'noBgpRoute') continue
     const { service: key, ip = '', pool, node } = page
     // A speaker has announced such an address, and needs 35 s to be sure that the other host has left.
     const isConflict = page['reason'] === 'addressConflict'
