@@ -58,6 +58,6 @@ test('chart-names: a threshold changes neither the excluded pools nor the labels
   const usage = { excludePools: 'vlan75', labels: { team: 't75' }, thresholds: [{ percent: 90 }] }
   const value = `--set-json=prometheus.prometheusRule.addressPoolUsage=${JSON.stringify(usage)}`
   const text = await render('b', value)
-  assert.match(text, /Usage90Percent",[^]*?pool!~\\"vlan75\\".* > 90",[^]*?"team": "t75"/)
+  assert.match(text, /Usage90Percent",[^]*?pool!~\\"vlan75\\".* > 90 < 100",[^]*?"team": "t75"/)
   assert.doesNotMatch(text, /vlan90|t90/)
 })
