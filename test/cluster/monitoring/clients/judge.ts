@@ -50,9 +50,14 @@ const hasAnswered = (past: readonly Moment[], key: string, uid?: string): boolea
     .flatMap(({ services }) => services.get(key) ?? [])
     .some((it) => it.answering.length > 0 && it.uid === (uid ?? it.uid))
 
+const pagedBefore = (past: readonly Moment[]): boolean =>
+  since(past, PAGE_WITHIN_MS).some(({ alerts }) => alerts.some(isOurPage))
+
 function* findSilentOutages(now: Moment, past: readonly Moment[]) {
   const pages = now.alerts.filter(isOurPage)
   if (pages.some(({ alertname }) => alertname === 'BellwetherNoSpeaker')) return
+  // When all speakers start again, so does the wait for their pages (rare-cases.md).
+  if (new Set(since(past, PAGE_WITHIN_MS).map(hasSpeaker)).size > 1 && pagedBefore(past)) return
   for (const [key, service] of now.services) {
     // If no pool lists its class any more, it is left to its own controller.
     if (service.hasClass) continue
