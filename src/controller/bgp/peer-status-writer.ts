@@ -3,6 +3,7 @@
  * program writes a BGPPeer, however many nodes have a session with it.
  */
 import { isDeepStrictEqual } from 'node:util'
+import * as z from 'zod'
 import { parseInto } from '../../adapters/kubernetes/parse-into.ts'
 import { FailureLog } from '../../adapters/process/failure-log.ts'
 import { InformerGroup } from '../../adapters/kubernetes/informer-group.ts'
@@ -95,9 +96,11 @@ export function writePeerStatuses(
       (node) => nodes.has(node),
     )
     const isReady = (node: string) => nodes.get(node)?.notReadySince === undefined
+    const hasSession = ({ node, name }: SpeakerPod) =>
+      established.has(node) && (established.get(node)?.pod ?? name) === name
     const restarting = lastSessions.filter(
       ({ node }) =>
-        podsOf(node).some((it) => it.isDeleted || (!it.ready && !established.has(node))) &&
+        podsOf(node).some((it) => it.isDeleted || (!it.ready && !hasSession(it))) &&
         isReady(node) &&
         selectsNode(peer, nodes.get(node)?.labels ?? {}),
     )
@@ -150,12 +153,15 @@ export function writePeerStatuses(
 
 const statusOf = memoize(({ status }: KubeObject) => bgpPeerStatus.safeParse(status).data)
 
+const ownedByPod = z.object({ kind: z.literal('Pod'), name: z.string() })
+
 /** Returns undefined for a ConfigurationState without sessions. */
 function parseSessions({ metadata, status }: KubeObject): readonly NodeSession[] | undefined {
   const node = nodeOfState(metadata)
   const sessions = configurationStateStatus.safeParse(status).data?.bgpSessions ?? []
   if (node === undefined || sessions.length === 0) return undefined
-  return sessions.map((session) => ({ ...session, node }))
+  const pod = ownedByPod.safeParse(metadata.ownerReferences?.[0]).data?.name
+  return sessions.map((session) => ({ ...session, node, ...(pod && { pod }) }))
 }
 
 function parseNode(node: KubeObject): NodeFacts {

@@ -3,6 +3,7 @@ import { hasEnded, parsePodObject } from '../../core/cluster-objects/pods.ts'
 import type { KubeObject } from '../../ports/cluster.ts'
 
 export interface SpeakerPod {
+  readonly name: string
   readonly node: string
   readonly ready: boolean
   /** Its sessions are about to end, whatever it reports. */
@@ -15,11 +16,11 @@ export interface SpeakerPod {
 export function parseSpeakerPod(object: KubeObject): SpeakerPod | undefined {
   const pod = parsePodObject(object)
   if (pod?.component !== 'speaker' || hasEnded(object)) return undefined
-  const { deletionTimestamp, labels } = object.metadata
   return {
+    name: pod.name,
     node: pod.node,
     ready: pod.ready,
-    isDeleted: deletionTimestamp !== undefined,
-    revision: labels?.['controller-revision-hash'],
+    isDeleted: !!pod.deleted,
+    revision: object.metadata.labels?.['controller-revision-hash'],
   }
 }

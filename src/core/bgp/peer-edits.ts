@@ -24,6 +24,8 @@ export interface PeerEditFacts {
   readonly established: ReadonlyMap<string, Pick<SessionStatus, 'since' | 'problems'>>
   /** Those of this node, by name of the BGPPeer. A turn serves one session: the controller may already have passed it on. */
   readonly turns: ReadonlyMap<string, Turn>
+  /** Settings that a session which is down gets instead of the wanted ones. */
+  readonly previous?: readonly PeerSettings[]
   /** For the settings in force. Undefined: not computed yet. */
   readonly routes?: PeerRoutes
 }
@@ -36,7 +38,8 @@ export const applyEdits = (
   facts.wanted.map((peer) => {
     const old = inForce.find(({ name }) => name === peer.name)
     const since = facts.established.get(peer.name)?.since
-    if (!old || since === undefined || !canEndSession(old, peer)) return peer
+    if (since === undefined) return facts.previous?.find(({ name }) => name === peer.name) ?? peer
+    if (!old || !canEndSession(old, peer)) return peer
     const hasTurn = facts.turns.get(peer.name)?.sessionSince === formatTime(since)
     return hasTurn && findLostFamily(old, inForce, facts) === undefined ? peer : old
   })

@@ -33,6 +33,8 @@ export const toSessionState = (session: StatusFields): BgpSessionState => {
 
 export interface NodeSession extends BgpSessionState {
   readonly node: string
+  /** Name of the pod that has reported it. A report outlasts its pod for a moment. */
+  readonly pod?: string
 }
 
 /** An established session can have an error, too: some routes are not advertised. */

@@ -3,7 +3,7 @@
  *
  * An edit of a BGPPeer reaches a node with its turn, which the controller stores in the status of the BGPPeer. An update reaches it
  * with a new pod, which also has all edits. A node without its session stops both: it keeps the turn, and its speaker is not ready
- * (speaker/bgp/rollout-hold.ts).
+ * (speaker/bgp/rollout-hold.ts). If an update overtakes it before that, it becomes outdated again (speaker/bgp/overtaken-turns.ts).
  *
  * | state of a node | its session                                          | the turn                                              |
  * | --------------- | ---------------------------------------------------- | ----------------------------------------------------- |

@@ -157,7 +157,7 @@ export function parseNode(object: unknown): Node | undefined {
 }
 
 const podObject = z.object({
-  metadata: z.object({ name: z.string() }),
+  metadata: z.object({ name: z.string(), deletionTimestamp: z.string().nullish() }),
   spec: z.object({ nodeName: z.string().nullish() }).prefault({}),
   status: z
     .object({
@@ -180,6 +180,7 @@ export function parsePod(object: unknown): Pod | undefined {
     node: spec.nodeName ?? '',
     address: status.podIP ?? '',
     ...(status.phase === 'Pending' && !runs && { pending: true }),
+    ...(!!metadata.deletionTimestamp && { deleted: true }),
     ready: findCondition(object, 'Ready')?.isTrue === true,
   }
 }

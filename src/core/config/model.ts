@@ -146,6 +146,8 @@ export interface Pod {
   readonly ready: boolean
   /** None of its containers has started. */
   readonly pending?: true
+  /** It is being deleted. */
+  readonly deleted?: true
 }
 
 /** Endpoint of a Service, from an EndpointSlice. */

@@ -69,6 +69,10 @@ export class BgpSessions implements BgpBackend {
     this.#applyEdits({ turns })
   }
 
+  setPrevious(previous: readonly PeerSettings[]): void {
+    this.#applyEdits({ previous })
+  }
+
   setRoutes(routes: PeerRoutes, changes: PeerRouteChanges): void {
     this.#facts = { ...this.#facts, routes }
     if (this.#peers.length === 0) this.#startWait.endWithin(0)

@@ -3,7 +3,7 @@
  * stops at this node, whichever value, image or backend is the cause. The speaker holds in two cases:
  *
  * - It is new, and has had no session yet, although its node has had one (core/bgp/last-sessions.ts).
- * - It has the turn of a BGPPeer, and no session with it. Only one node has that turn. A good turn is too short for the kubelet to
+ * - It has the turn of a BGPPeer, and no session with the new settings. Only one node has that turn. A good turn is too short for the kubelet to
  *   notice, which needs three probes; waiting for an error would let an update pass for 10 s more.
  *
  * No other loss of a session counts: a rolling update would replace all speakers at once if a router made them not ready.
@@ -81,7 +81,10 @@ export class RolloutHold {
     return [...this.#statuses].flatMap(([name, status]) => {
       const session = this.#sessions.find(({ peer }) => peer === name)
       const isDownInTurn =
-        status.turn?.node === self.node && session && session.state !== 'established'
+        status.turn?.node === self.node &&
+        session &&
+        session.state !== 'established' &&
+        !session.isOutdated
       if (!isDownInTurn && !(this.#isNew && mayHaveCostSession(status, self))) return []
       const error = session ? (session.lastError?.text ?? 'not established yet') : unreported
       return `BGPPeer ${name}: ${error}`

@@ -10,6 +10,7 @@ import {
   editPeer,
   messagesOf,
   nextHopsOf,
+  sessionsOf,
   updateSpeakers,
   watchNextHops,
   withBgpCluster,
@@ -90,10 +91,71 @@ test('sim/wrong-peer-edit: an update waits before the first attempt to connect h
   withBgpCluster(2, async (world) => {
     world.router.fault = 'silent'
     await editPeer(world, { password: 'wrong' })
-    await world.clock.advance(5000)
+    await world.clock.advance(8000)
     updateSpeakers(world, ['w2', 'w1'])
     assert.equal(await watchNextHops(world, LONG_MS), 1)
     assert.deepEqual(listNotReady(world), ['w1'])
+  }))
+
+/** Negative: the update is under way when the edit comes. */
+const UPDATE_DELAYS_MS = [-9000, -4000, -3500, 1500, 3000, 5000, 7000]
+
+async function editAndUpdate(world: World, spec: object, delayMs: number): Promise<void> {
+  const order = world.nodes.map(({ name }) => name).toReversed()
+  if (delayMs < 0) updateSpeakers(world, order)
+  await world.clock.advance(Math.max(0, -delayMs))
+  await editPeer(world, spec)
+  await world.clock.advance(Math.max(0, delayMs))
+  if (delayMs >= 0) updateSpeakers(world, order)
+}
+
+for (const delayMs of UPDATE_DELAYS_MS) {
+  for (const nodes of [2, 3]) {
+    test(`sim/wrong-peer-edit: with an update at ${delayMs} ms, only one of ${nodes} nodes stays without a session`, () =>
+      withBgpCluster(nodes, async (world) => {
+        await editAndUpdate(world, WRONG, delayMs)
+        await world.clock.advance(10_000)
+        assert.equal(await watchNextHops(world, 60_000), nodes - 1)
+        assert.equal(listNotReady(world).length, 1)
+        await editPeer(world, { peerASN: ROUTER.asn })
+        await world.clock.advance(60_000)
+        assert.deepEqual([nextHopsOf(world).length, listNotReady(world)], [nodes, []])
+      }))
+  }
+
+  test(`sim/wrong-peer-edit: a good edit with an update at ${delayMs} ms reaches all nodes`, () =>
+    withBgpCluster(3, async (world) => {
+      await editAndUpdate(world, { holdTime: '3s', keepaliveTime: '1s' }, delayMs)
+      assert.ok((await watchNextHops(world, 60_000)) >= 1)
+      const states = sessionsOf(world).map((it) => [it.established, it.holdTimeSeconds])
+      assert.deepEqual(states, Array(3).fill([true, 3]))
+    }))
+}
+
+test('sim/wrong-peer-edit: the first node also returns after two wrong edits, and without a controller', () =>
+  withBgpCluster(3, async (world) => {
+    await editPeer(world, WRONG)
+    await world.clock.advance(2000)
+    await editPeer(world, { peerASN: ROUTER.asn + 2 })
+    await world.clock.advance(2000)
+    assert.deepEqual(nextHopsOf(world), ['w2', 'w3'])
+    for (const it of world.controllers) it.powerOff()
+    updateSpeakers(world, ['w3', 'w2', 'w1'])
+    await world.clock.advance(60_000)
+    assert.deepEqual([nextHopsOf(world), listNotReady(world)], [['w1', 'w2'], ['w3']])
+  }))
+
+test('sim/wrong-peer-edit: a node whose return fails gets the new settings, although the update has stopped', () =>
+  withBgpCluster(3, async (world) => {
+    world.router.fault = 'silent'
+    await editPeer(world, { password: 'new' })
+    await world.clock.advance(4000)
+    const findFirst = () => sessionsOf(world).map((it) => [it.established, it.outdated])[0]
+    updateSpeakers(world, ['w3', 'w2', 'w1'])
+    await world.clock.advance(5000)
+    assert.deepEqual(findFirst(), [false, true])
+    await world.clock.advance(10_000)
+    assert.deepEqual(findFirst(), [false, undefined])
   }))
 
 test('sim/wrong-peer-edit: a planned change ends when the router follows', () =>

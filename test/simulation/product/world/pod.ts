@@ -13,6 +13,8 @@ import { Process } from './process.ts'
 const GRACE_PERIOD_MS = 5000
 const MIN_START_MS = 500
 const START_SPREAD_MS = 3000
+/** The kubelet needs three failed probes, 2 s apart. */
+const NOT_READY_AFTER_MS = 4000
 
 export interface Program {
   notReady(): readonly string[]
@@ -54,6 +56,8 @@ export class Replica {
   /** No container starts before this time. */
   #startsAt = Infinity
   #isReplacing = false
+  /** Of the first failed probe in a row. */
+  #failsSince = Infinity
   /** `off`: the node has no power. `deleted`: nor does the pod exist. */
   #state: 'on' | 'off' | 'deleted' = 'on'
 
@@ -178,8 +182,11 @@ export class Replica {
         this.#container = { process, stop, program: start(this, process, stop.signal) }
       })
     }
+    const fails = !!this.#container?.program.notReady().length
+    this.#failsSince = fails ? Math.min(this.#failsSince, clock.now()) : Infinity
+    const passes = !fails || (this.isReady && clock.now() < this.#failsSince + NOT_READY_AFTER_MS)
     // The control plane marks the pods of a node that is not ready.
-    const isReady = this.node.isReady && this.#container?.program.notReady().length === 0
+    const isReady = this.node.isReady && !!this.#container && passes
     if (isReady === this.isReady || (this.node.isReady && !this.node.isConnected)) return
     this.isReady = isReady
     const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False' }]
