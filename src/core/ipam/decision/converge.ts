@@ -31,6 +31,7 @@
  * | it has lost A, and could have it again                    | A, unless it has had another one for a day         |
  * | it is restored without its status                         | A if it is free, unless it requests others         |
  * | it is created again                                       | A if it is free, and of the pool that it gets      |
+ * | … but its renamed copy shares A with others               | another; A when the copy is deleted within a day   |
  * | … while the pool retains A                                | A, unless it requests others                       |
  * | … but another one of the namespace has requested A        | another, and those that it had beside A            |
  *
@@ -62,6 +63,7 @@ import { findGraceEnd, newHolds } from '../ledger/holds.ts'
 import { sameIps } from '../ledger/ledger.ts'
 import type { NewAllocation } from '../ledger/ledger.ts'
 import { findLossWarnings, listLost } from './losses.ts'
+import { withSharedAddress } from './rejoin.ts'
 import { reviewHolds } from './review-holds.ts'
 import type { Review, ReviewInput } from './review-holds.ts'
 import { findDeprecations, findWarnings } from '../messages/service-warnings.ts'
@@ -108,7 +110,8 @@ export function converge(allocator: Allocator, service: Service, now: number): C
 export function decide(allocator: ReadonlyAllocator, service: Service, now: number): Decision {
   const recorded = allocator.ledger.allocation(service.key)
   const request = formatRequest(service)
-  const known = catchUp(recordOf(allocator, service, now), recorded?.ips ?? [], request, now)
+  const stored = withSharedAddress(allocator, service, recordOf(allocator, service, now))
+  const known = catchUp(stored, recorded?.ips ?? [], request, now)
   const current = giveBack(allocator, service, known, recorded) ?? recorded
   const draft = new Assignment(allocator, service, current, known)
   if (current?.unreported !== undefined) {

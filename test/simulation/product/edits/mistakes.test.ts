@@ -28,6 +28,7 @@ const SELECTION: Readonly<Record<string, Course>> = {
   'Service spec.type': A_DAY,
   'Service spec.ports.0.port of shared: 81': A_DAY,
   'rename Service pair': BRIEF,
+  'rename Service neighbor': { ...BRIEF, deletesFirst: ['edits'], gapMs: 1000 },
   'L2Advertisement bellwether.io/all-nodes of main: "true"': BRIEF,
   'L2Advertisement spec.interfaces of main: ["eth7"]': { ...BRIEF, cordoned: 'w1' },
   'BGPPeer spec.peerAddress of external: "fd00::254"': A_DAY,

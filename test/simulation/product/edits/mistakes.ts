@@ -40,6 +40,10 @@ export interface Course {
   /** The routers accept only the sessions that they had before the mistake. */
   readonly hasStrictRouters?: boolean
   readonly interludes: readonly Interlude[]
+  /** A rename has two steps. In these phases, the deletion comes first. */
+  readonly deletesFirst?: readonly ('edits' | 'undo')[]
+  /** Between the two steps. */
+  readonly gapMs?: number
 }
 
 export const listMistakes = (): Mistake[] => [
@@ -128,5 +132,7 @@ export function drawCourse(seed: number): Course {
     hasSparePool: dice.chance(0.5),
     interludes: [wait(dice.pick(short)), ...steps.flatMap((it) => [it, wait(dice.pick([1, 6]))])],
     hasStrictRouters: dice.chance(0.5),
+    deletesFirst: dice.some(['edits', 'undo'] as const, 0.5),
+    gapMs: dice.pick([0, 1000, 10_000]),
   }
 }

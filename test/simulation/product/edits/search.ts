@@ -15,11 +15,8 @@ const { values } = parseArgs({
   },
 })
 
-/** The renamed copy of a Service with a sharing key: ../rare-cases.md. */
-const KNOWN = /^rename Service (neighbor|shared)$/
-
 const first = Number(values.seed)
-const total = { seeds: 0, failed: 0, known: 0 }
+const total = { seeds: 0, failed: 0 }
 console.log(`first seed: ${first}`)
 for (const [i, mistake] of listMistakes().entries()) {
   if (!mistake.name.includes(values.only)) continue
@@ -27,8 +24,8 @@ for (const [i, mistake] of listMistakes().entries()) {
   const leftovers = await takeBack(mistake, course)
   total.seeds++
   if (leftovers.length === 0) continue
-  total[KNOWN.test(mistake.name) && course.hasSparePool ? 'known' : 'failed']++
+  total.failed++
   console.log([mistake.name, JSON.stringify(course), ...leftovers].join('\n  '))
 }
-console.log(`${total.seeds} seeds, ${total.failed} failed, ${total.known} with a known fault`)
+console.log(`${total.seeds} seeds, ${total.failed} failed`)
 if (total.failed > 0 || total.seeds === 0) process.exitCode = 1

@@ -13,7 +13,7 @@ const REBOOT_MS = 20_000
 
 export const takeBack = (
   mistake: Mistake,
-  { cordoned, hasSparePool, hasStrictRouters, interludes }: Course,
+  { cordoned, hasSparePool, hasStrictRouters, interludes, deletesFirst, gapMs = 0 }: Course,
 ): Promise<string[]> =>
   withSimulatedTime(async (clock) => {
     const programs = new Programs(clock)
@@ -21,6 +21,13 @@ export const takeBack = (
     const cordon = async (unschedulable: boolean) => {
       if (cordoned)
         await cluster.patch(kinds.NODES, { name: cordoned }, { spec: { unschedulable } })
+    }
+    const apply = async (phase: 'edits' | 'undo') => {
+      const steps = deletesFirst?.includes(phase) ? mistake[phase].toReversed() : mistake[phase]
+      for (const [i, edit] of steps.entries()) {
+        if (i > 0 && gapMs > 0) await clock.advance(gapMs)
+        await applyEdit(cluster, edit)
+      }
     }
     await programs.create(hasSparePool ? [...mistake.examples, SPARE_POOL] : mistake.examples)
     programs.startFresh()
@@ -30,13 +37,13 @@ export const takeBack = (
     if (cordoned) await clock.advance(SETTLE_MS)
 
     const strays: string[] = []
-    for (const edit of mistake.edits) await applyEdit(cluster, edit)
+    await apply('edits')
     for (const interlude of interludes) {
       await perform(programs, interlude)
       if (interlude.do === 'wait' && interlude.ms >= SETTLE_MS)
         strays.push(...findStrayAnswers(await readBehavior(programs)))
     }
-    for (const edit of mistake.undo) await applyEdit(cluster, edit)
+    await apply('undo')
     await cordon(false)
 
     await clock.advance(SETTLE_MS)
