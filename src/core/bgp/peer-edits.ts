@@ -24,7 +24,7 @@ export interface PeerEditFacts {
   readonly established: ReadonlyMap<string, Pick<SessionStatus, 'since' | 'problems'>>
   /** Those of this node, by name of the BGPPeer. A turn serves one session: the controller may already have passed it on. */
   readonly turns: ReadonlyMap<string, Turn>
-  /** Settings that a session which is down gets instead of the wanted ones. */
+  /** While an update has overtaken the turn: a session that is down gets these instead of the wanted ones. */
   readonly previous?: readonly PeerSettings[]
   /** For the settings in force. Undefined: not computed yet. */
   readonly routes?: PeerRoutes

@@ -13,7 +13,7 @@ import { DeadlineTimer } from '../../ports/deadline-timer.ts'
 import { SESSIONS_TIMEOUT_MS } from './start-wait.ts'
 
 interface OwnTurn {
-  /** Tells two turns of one BGPPeer apart. */
+  /** Distinguishes two turns of one BGPPeer. */
   readonly sessionSince: string | undefined
   /** In force when it began. */
   readonly previous: PeerSettings

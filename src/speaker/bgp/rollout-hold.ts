@@ -3,8 +3,8 @@
  * stops at this node, whichever value, image or backend is the cause. The speaker holds in two cases:
  *
  * - It is new, and has had no session yet, although its node has had one (core/bgp/last-sessions.ts).
- * - It has the turn of a BGPPeer, and no session with the new settings. Only one node has that turn. A good turn is too short for the kubelet to
- *   notice, which needs three probes; waiting for an error would let an update pass for 10 s more.
+ * - It has the turn of a BGPPeer, and no session with the new settings. Only one node has that turn. A good turn is too short for the
+ *   kubelet to notice, which needs three probes; waiting for an error would let an update pass for 10 s more.
  *
  * No other loss of a session counts: a rolling update would replace all speakers at once if a router made them not ready.
  * The backend has its own, limited wait (start-wait.ts), which also covers the time until the BGPPeers are listed.

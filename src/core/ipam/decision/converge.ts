@@ -31,7 +31,7 @@
  * | it has lost A, and could have it again                    | A, unless it has had another one for a day         |
  * | it is restored without its status                         | A if it is free, unless it requests others         |
  * | it is created again                                       | A if it is free, and of the pool that it gets      |
- * | … but its renamed copy shares A with others               | another; A when the copy is deleted within a day   |
+ * | … but its renamed copy has its port at A                  | another; A when the copy is deleted within a day   |
  * | … while the pool retains A                                | A, unless it requests others                       |
  * | … but another one of the namespace has requested A        | another, and those that it had beside A            |
  *
